@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.ops.drill.FaultKind;
-import org.steelworks.ops.drill.Signals;
+import org.steelworks.ops.process.Signals;
 import org.steelworks.ops.process.WorkerProcesses;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.lab.LabControl;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -44,8 +45,6 @@ import picocli.CommandLine.Spec;
             "Machines are network namespaces joined by a bridge that leads nowhere else."
         })
 final class LabCommand implements Runnable {
-    private static final String FOLDER = "steel-lab";
-    private static final String SOCKET = "lab.sock";
     private static final int STARTED_WITHIN_S = 120;
 
     @Spec
@@ -79,7 +78,7 @@ final class LabCommand implements Runnable {
             @Option(
                             names = "--dir",
                             paramLabel = "D",
-                            defaultValue = FOLDER,
+                            defaultValue = LabControl.FOLDER,
                             description = "Folder with the disks of all machines (default: ${DEFAULT-VALUE}).")
                     Path dir)
             throws IOException, InterruptedException, ExecutionException {
@@ -93,8 +92,7 @@ final class LabCommand implements Runnable {
         CompletableFuture<Integer> end = EndSignals.first();
         PrintWriter out = spec.commandLine().getOut();
         try (LabCluster cluster = new LabCluster(dir, List.of(launcher().toString()), workers);
-                ServerSocketChannel asked = ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-                        .bind(UnixDomainSocketAddress.of(dir.resolve(SOCKET)))) {
+                LabControl control = LabControl.serve(dir, cluster)) {
             for (int i = 0; i < machines; i++) {
                 cluster.add();
             }
@@ -113,9 +111,6 @@ final class LabCommand implements Runnable {
                         + " machines start; steel status shows them. Ctrl-C ends them and leaves " + dir + ".");
                 err.flush();
             }
-            Thread answers = new Thread(() -> answer(asked, cluster), "steel-lab");
-            answers.setDaemon(true);
-            answers.start();
             return end.get();
         }
     }
@@ -144,58 +139,18 @@ final class LabCommand implements Runnable {
         }
     }
 
-    /** One request after the other: a word, the number of a machine, and maybe a rate. */
-    private static void answer(ServerSocketChannel asked, LabCluster cluster) {
-        while (asked.isOpen()) {
-            try (SocketChannel client = asked.accept();
-                    BufferedReader in = new BufferedReader(
-                            new InputStreamReader(Channels.newInputStream(client), StandardCharsets.UTF_8));
-                    PrintWriter out = new PrintWriter(Channels.newOutputStream(client), true, StandardCharsets.UTF_8)) {
-                String[] words = String.valueOf(in.readLine()).split(" ");
-                try {
-                    if (words.length < 2 || words.length > 3 || !words[1].matches("\\d{1,9}")) {
-                        throw new IOException("a word and the number of a machine are expected");
-                    }
-                    String rate = words.length == 3 ? words[2] : "";
-                    out.println("ok " + act(cluster, words[0], Integer.parseInt(words[1]), rate));
-                } catch (IOException e) {
-                    out.println(e.getMessage());
-                }
-            } catch (IOException e) {
-                // whoever asked has gone, or the lab ends
-            }
-        }
-    }
-
-    private static String act(LabCluster cluster, String what, int machine, String rate) throws IOException {
-        switch (what) {
-            case "kill" -> cluster.kill(machine);
-            case "start" -> cluster.start(machine);
-            case "wipe" -> cluster.wipe(machine);
-            case "cut" -> cluster.cut(machine);
-            case "cut-data" -> cluster.cutData(machine);
-            case "slow" -> cluster.slow(machine, LinkRate.of(rate));
-            case "heal" -> cluster.heal(machine);
-            case "add" -> {
-                return "machine " + cluster.add() + " starts";
-            }
-            default -> throw new IOException("'" + what + "' is nothing that a lab does");
-        }
-        return "";
-    }
-
     @Command(name = "kill", description = "End a machine as a power cut does.", mixinStandardHelpOptions = true)
     int kill(
             @Parameters(paramLabel = "MACHINE") int machine,
             @Option(names = "--wipe", description = "And lose its disk.") boolean wipe,
-            @Option(names = "--dir", defaultValue = FOLDER) Path dir)
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         int exitCode = ask(dir, "kill " + machine);
         return wipe ? ask(dir, "wipe " + machine) : exitCode;
     }
 
     @Command(name = "start", description = "Start a machine that was killed.", mixinStandardHelpOptions = true)
-    int start(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = FOLDER) Path dir)
+    int start(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, "start " + machine);
     }
@@ -209,7 +164,7 @@ final class LabCommand implements Runnable {
                                     "Only its data plane, as a firewall does that lets nothing but the control link"
                                             + " through.")
                     boolean data,
-            @Option(names = "--dir", defaultValue = FOLDER) Path dir)
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, (data ? "cut-data " : "cut ") + machine);
     }
@@ -223,7 +178,7 @@ final class LabCommand implements Runnable {
                             defaultValue = "100Mbit",
                             description = "What it sends and receives at most, each (default: ${DEFAULT-VALUE}).")
                     String rate,
-            @Option(names = "--dir", defaultValue = FOLDER) Path dir)
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         LinkRate asked;
         try {
@@ -235,13 +190,13 @@ final class LabCommand implements Runnable {
     }
 
     @Command(name = "heal", description = "Connect a machine again, at full speed.", mixinStandardHelpOptions = true)
-    int heal(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = FOLDER) Path dir)
+    int heal(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, "heal " + machine);
     }
 
     @Command(name = "add", description = "Add one more machine.", mixinStandardHelpOptions = true)
-    int add(@Option(names = "--dir", defaultValue = FOLDER) Path dir) throws IOException {
+    int add(@Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir) throws IOException {
         return ask(dir, "add 0");
     }
 
@@ -254,25 +209,10 @@ final class LabCommand implements Runnable {
     }
 
     private int ask(Path dir, String what) throws IOException {
-        String answer;
-        try (SocketChannel lab = SocketChannel.open(UnixDomainSocketAddress.of(dir.resolve(SOCKET)));
-                PrintWriter out = new PrintWriter(Channels.newOutputStream(lab), true, StandardCharsets.UTF_8);
-                BufferedReader in = new BufferedReader(
-                        new InputStreamReader(Channels.newInputStream(lab), StandardCharsets.UTF_8))) {
-            out.println(what);
-            answer = in.readLine();
-        } catch (IOException e) {
-            throw new CommandFailure(
-                    CommandFailure.FAILED,
-                    "no lab runs in " + dir + ": start one with steel lab up, or name its folder with --dir",
-                    e);
-        }
-        if (answer == null || !answer.startsWith("ok")) {
-            throw new CommandFailure(CommandFailure.FAILED, answer == null ? "the lab has ended" : answer);
-        }
-        if (answer.length() > "ok ".length()) {
+        String answer = LabControl.ask(dir, what);
+        if (!answer.isEmpty()) {
             PrintWriter said = spec.commandLine().getOut();
-            said.println(answer.substring("ok ".length()));
+            said.println(answer);
             said.flush();
         }
         return 0;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.drill;
 
+import org.steelworks.ops.process.Signals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

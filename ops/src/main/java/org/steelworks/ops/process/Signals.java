@@ -1,4 +1,4 @@
-package org.steelworks.ops.drill;
+package org.steelworks.ops.process;
 
 import java.io.IOException;
 

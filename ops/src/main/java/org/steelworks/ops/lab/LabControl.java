@@ -1,0 +1,120 @@
+package org.steelworks.ops.lab;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/**
+ * Lets other processes act on a lab, through a socket in its folder. A request is one line: a word, the number of a machine, and
+ * maybe a rate. Requests are served one after the other.
+ */
+public final class LabControl implements AutoCloseable {
+    /** Folder of a lab that was given none. */
+    public static final String FOLDER = "steel-lab";
+
+    private static final String SOCKET = "lab.sock";
+    private static final String DONE = "ok ";
+
+    private final LabCluster cluster;
+    private final ServerSocketChannel asked;
+
+    private LabControl(LabCluster cluster, ServerSocketChannel asked) {
+        this.cluster = cluster;
+        this.asked = asked;
+    }
+
+    /** Takes requests for the lab in {@code dir} until it is closed. */
+    public static LabControl serve(Path dir, LabCluster cluster) throws IOException {
+        LabControl control = new LabControl(
+                cluster, ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address(dir)));
+        Thread answers = new Thread(control::answer, "steel-lab");
+        answers.setDaemon(true);
+        answers.start();
+        return control;
+    }
+
+    /**
+     * Has the lab in {@code dir} do something.
+     *
+     * @return what it says of that, often nothing
+     * @throws IOException with its refusal, or where none runs
+     */
+    public static String ask(Path dir, String request) throws IOException {
+        String answer;
+        try (SocketChannel lab = SocketChannel.open(address(dir))) {
+            say(lab, request);
+            answer = hear(lab);
+        } catch (IOException e) {
+            throw new IOException(
+                    "no lab runs in " + dir + ": start one with steel lab up, or name its folder with --dir", e);
+        }
+        if (answer == null || !answer.startsWith(DONE)) {
+            throw new IOException(answer == null ? "the lab has ended" : answer);
+        }
+        return answer.substring(DONE.length());
+    }
+
+    private static UnixDomainSocketAddress address(Path dir) {
+        return UnixDomainSocketAddress.of(dir.resolve(SOCKET));
+    }
+
+    private static void say(SocketChannel to, String line) {
+        new PrintWriter(Channels.newOutputStream(to), true, StandardCharsets.UTF_8).println(line);
+    }
+
+    private static String hear(SocketChannel from) throws IOException {
+        return new BufferedReader(new InputStreamReader(Channels.newInputStream(from), StandardCharsets.UTF_8))
+                .readLine();
+    }
+
+    private void answer() {
+        while (asked.isOpen()) {
+            try (SocketChannel client = asked.accept()) {
+                say(client, answer(String.valueOf(hear(client)).split(" ")));
+            } catch (IOException e) {
+                // whoever asked has gone, or the lab ends
+            }
+        }
+    }
+
+    private String answer(String[] words) {
+        if (words.length < 2 || words.length > 3 || !words[1].matches("\\d{1,9}")) {
+            return "a word and the number of a machine are expected";
+        }
+        try {
+            return DONE + act(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
+        } catch (IOException | IllegalArgumentException e) {
+            return e.getMessage();
+        }
+    }
+
+    private String act(String what, int machine, String rate) throws IOException {
+        switch (what) {
+            case "kill" -> cluster.kill(machine);
+            case "start" -> cluster.start(machine);
+            case "wipe" -> cluster.wipe(machine);
+            case "cut" -> cluster.cut(machine);
+            case "cut-data" -> cluster.cutData(machine);
+            case "slow" -> cluster.slow(machine, LinkRate.of(rate));
+            case "heal" -> cluster.heal(machine);
+            case "add" -> {
+                return "machine " + cluster.add() + " starts";
+            }
+            default -> throw new IOException("'" + what + "' is nothing that a lab does");
+        }
+        return "";
+    }
+
+    @Override
+    public void close() throws IOException {
+        asked.close();
+    }
+}
