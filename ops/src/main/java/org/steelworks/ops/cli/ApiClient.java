@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import java.net.http.HttpConnectTimeoutException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -30,12 +31,13 @@ import org.steelworks.core.job.JobAnswer;
 
 /**
  * Asks a cluster's API. Every failure is a {@link CommandFailure} with the exit code of its kind: a cluster that does not
- * answer, a token it refuses, a job it does not know. Blocks, at most a minute.
+ * answer, a token it refuses, a job it does not know. Blocks, at most a minute for each control node.
  */
 final class ApiClient {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration ANSWER = Duration.ofSeconds(60);
     private static final int PAGE = 200;
+    private static final String KEY = "Idempotency-Key";
     private static final String TOKENS = "/api/v1/tokens";
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -46,7 +48,7 @@ final class ApiClient {
     /** Bytes of a log and the offset behind them. */
     record LogPart(byte[] bytes, long next) {}
 
-    /** Control nodes; the first is asked until it does not listen. */
+    /** Control nodes; the first is asked until it does not answer. */
     private final Deque<URI> addresses;
 
     private URI cluster;
@@ -98,7 +100,7 @@ final class ApiClient {
         HttpRequest.Builder request = request("/api/v1/jobs");
         if (key != null) {
             // a header takes printable ASCII alone
-            request.header("Idempotency-Key", key.matches("[ -~]*") ? key : encoded(key));
+            request.header(KEY, key.matches("[ -~]*") ? key : encoded(key));
         }
         return json(send(post(request, body)));
     }
@@ -183,7 +185,6 @@ final class ApiClient {
 
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create(cluster + path))
-                .timeout(ANSWER)
                 .header("Authorization", "Bearer " + token.token());
     }
 
@@ -193,12 +194,19 @@ final class ApiClient {
     }
 
     private HttpResponse<byte[]> send(HttpRequest.Builder request) {
-        for (int others = addresses.size(); others > 0; others--) {
+        boolean reads = request.build().method().equals("GET");
+        boolean repeatable = reads || request.build().headers().firstValue(KEY).isPresent();
+        // a question goes round twice: first with a moment for each, then with patience, for all may just be busy
+        int others = addresses.size();
+        for (int turns = reads && others > 0 ? 2 * others + 1 : others; turns > 0; turns--) {
             try {
-                return sendHere(request);
+                return sendHere(request.timeout(turns > others ? CONNECT : ANSWER));
             } catch (CommandFailure failure) {
-                // where nothing listens nothing was done either
-                if (!(failure.getCause() instanceof ConnectException)) {
+                Throwable cause = failure.getCause();
+                // without a connection nothing was done either
+                boolean unsent = cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException;
+                boolean unanswered = cause instanceof IOException || cause instanceof TimeoutException;
+                if (!unsent && !(repeatable && unanswered)) {
                     throw failure;
                 }
                 String path = request.build()
@@ -210,7 +218,7 @@ final class ApiClient {
                 request.uri(URI.create(cluster + path));
             }
         }
-        return sendHere(request);
+        return sendHere(request.timeout(ANSWER));
     }
 
     private HttpResponse<byte[]> sendHere(HttpRequest.Builder request) {

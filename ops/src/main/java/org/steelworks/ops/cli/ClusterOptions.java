@@ -16,7 +16,7 @@ final class ClusterOptions {
             names = "--cluster",
             paramLabel = "URL",
             description = "The cluster (default: the variable STEEL_CLUSTER, else " + LOCAL
-                    + "). Of several control nodes, separated by commas, the first that listens answers.")
+                    + "). Of several control nodes, separated by commas, the first that answers is taken.")
     private String cluster;
 
     @Option(

@@ -1,5 +1,9 @@
 package org.steelworks.ops.cli;
 
+import java.util.ArrayList;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -69,6 +73,40 @@ class ClusterCommandsTest {
 
         CliRun none = CliRun.of("jobs", "--cluster", gone + "," + gone, "--token-file", server.tokens.tokenFile());
         assertThat(none.err()).contains("no cluster answers at " + gone + " (nothing listens there)");
+    }
+
+    private CliRun steelBehind(ServerSocket first, Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster", "http://127.0.0.1:" + first.getLocalPort() + "," + server.url()));
+        all.addAll(List.of("--token-file", server.tokens.tokenFile()));
+        return CliRun.of(all.toArray());
+    }
+
+    @Test
+    void shouldAskTheNextControlNodeWhereOneHangsOrItsMachineIsSilent() throws Exception {
+        try (ServerSocket hangs = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CliRun read = steelBehind(hangs, "jobs");
+            assertThat(read.exitCode()).as(read.err()).isZero();
+
+            // with two connections in its queue the kernel ignores further ones, as a machine without power does
+            try (Socket second = new Socket(hangs.getInetAddress(), hangs.getLocalPort())) {
+                CliRun changed = steelBehind(hangs, "token", "create", "--role", "viewer", "--name", "ada");
+                assertThat(changed.exitCode()).as(changed.err()).isZero();
+            }
+        }
+    }
+
+    @Test
+    void shouldNotRepeatAChangeThatMayHaveBeenMade() throws Exception {
+        try (ServerSocket dies = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<CliRun> change = CompletableFuture.supplyAsync(
+                    () -> steelBehind(dies, "token", "create", "--role", "viewer", "--name", "twice"));
+            try (Socket asked = dies.accept()) {
+                assertThat(asked.getInputStream().read()).isEqualTo('P');
+            }
+            assertThat(change.get().exitCode()).isEqualTo(CommandFailure.UNREACHABLE);
+            assertThat(steel("token", "ls").out()).doesNotContain("twice");
+        }
     }
 
     @Test
