@@ -26,13 +26,17 @@ public final class Fleet {
                 | sed 's/{"item":"//; s/","state":"missing","found":"/: /; s/"$//' || true
             """;
 
-    /** The old release stays, and its link is put back where the new one does not start. */
+    /** The old release stays, also where the new one is another build of the same name, and its link is put back where the new one does not start. */
     private static final String UPGRADE =
             """
             cd "$dir"
             printf '%s  %s\\n' "$sum" "$archive" | sha256sum -c - >/dev/null || { echo "the archive came damaged"; exit 1; }
-            tar xzf "$archive"
-            rm -f "$archive"
+            unpacked=$(mktemp -d unpacking.XXXXXX)
+            tar xzf "$archive" -C "$unpacked" || { rm -rf "$unpacked"; echo "unpacking failed: is the disk full?"; exit 1; }
+            folder=$release
+            if [ -e "$release" ]; then release=$release-$(printf %.8s "$sum"); fi
+            [ -e "$release" ] || mv "$unpacked/$folder" "$release"
+            rm -rf "$archive" "$unpacked"
             before=$(readlink current || true)
             if ( eval "$running" ) >/dev/null 2>&1; then ( eval "$stop" ); fi
             ln -sfn "$release" current
