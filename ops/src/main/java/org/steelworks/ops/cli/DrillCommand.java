@@ -1,5 +1,8 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.lab.LabControl;
+import org.steelworks.ops.drill.Damage;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,22 +35,53 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "  steel drill kill node-1/w0          # a worker of this machine; steel status lists them",
-            "  steel drill hang node-1/w0 --for 10s",
+            "  steel drill hang gpu-2 --for 10s    # the node of this machine with all its workers",
+            "  steel drill cut machine-2           # a machine of steel lab, off the network",
+            "  steel drill slow machine-2 --rate 50Mbit",
             "  steel drill fill runs/mine          # its checkpoints cannot be written for a while",
             "  steel drill corrupt runs/mine/checkpoints/step-100",
-            "  steel drill campaign --for 10m      # many faults at random, in a lab of its own",
-            "",
-            "A machine of a lab is killed, cut off or slowed down with steel lab."
+            "  steel drill campaign --for 10m      # many faults at random, in a lab of its own"
         })
 final class DrillCommand implements Runnable {
-    private static final int PATIENCE_S = 180;
+    private static final String HERE = "A worker such as node-1/w0, or a node; it must run on this machine.";
+
+    /** How long a fault lasts. */
+    static final class Lasting {
+        @Option(
+                names = "--for",
+                paramLabel = "TIME",
+                converter = TimeSpan.Converter.class,
+                defaultValue = "10s",
+                description = "How long, such as 10s or 2m (default: ${DEFAULT-VALUE}).")
+        private TimeSpan time;
+    }
+
+    /** The link of a machine in a lab. */
+    static final class Link {
+        @Parameters(paramLabel = "MACHINE", description = "Of a lab, such as machine-2.")
+        private String machine;
+
+        @Option(
+                names = "--dir",
+                paramLabel = "D",
+                defaultValue = LabControl.FOLDER,
+                description = "Folder of the lab (default: ${DEFAULT-VALUE}).")
+        private Path lab;
+
+        private Damage harm(String request, int number) throws IOException {
+            return Damage.of(
+                    () -> LabControl.ask(lab, request),
+                    () -> LabControl.ask(lab, "heal " + number),
+                    "type steel lab heal " + number);
+        }
+    }
 
     @Spec
     private CommandSpec spec;
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command: kill, hang, fill, corrupt or campaign");
+        throw new ParameterException(spec.commandLine(), "Missing command: kill, hang, cut, slow, fill, corrupt or campaign");
     }
 
     private void say(String line) {
@@ -56,59 +90,76 @@ final class DrillCommand implements Runnable {
         out.flush();
     }
 
-    @Command(name = "kill", description = "End a worker's process at once.", mixinStandardHelpOptions = true)
+    @Command(name = "kill", description = "End a worker, or a node with its workers, at once.", mixinStandardHelpOptions = true)
     int kill(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
-            @Parameters(paramLabel = "WORKER", description = "Such as node-1/w0; it must run on this machine.")
-                    String worker)
+            @Parameters(paramLabel = "NAME", description = HERE) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
-        JsonNode found = worker(client, worker);
-        confirmed.require(worker, "This ends the process of " + worker);
-        Watch watch = new Watch(client, found.path("job").asText(""));
-        Signals.send("KILL", process(found).pid());
-        return watch.tell(FaultKind.KILL_WORKER);
+        DrillTarget target = DrillTarget.find(client.status(), name);
+        List<ProcessHandle> processes = target.processes();
+        confirmed.require(
+                name,
+                target.isNode()
+                        ? "This ends " + name + " and its workers until you or its service start it again"
+                        : "This ends the process of " + name);
+        DrillWatch watch = watch(client, target, target.isNode() ? FaultKind.KILL_MACHINE : FaultKind.KILL_WORKER);
+        Signals.send("KILL", processes);
+        return watch.follow();
     }
 
-    @Command(name = "hang", description = "Let a worker's process stand still.", mixinStandardHelpOptions = true)
+    @Command(name = "hang", description = "Let a worker, or a node with its workers, stand still.", mixinStandardHelpOptions = true)
     int hang(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
-            @Parameters(paramLabel = "WORKER", description = "Such as node-1/w0; it must run on this machine.")
-                    String worker,
-            @Option(
-                            names = "--for",
-                            paramLabel = "TIME",
-                            converter = TimeSpan.Converter.class,
-                            defaultValue = "10s",
-                            description = "How long, such as 10s or 2m (default: ${DEFAULT-VALUE}).")
-                    TimeSpan time)
+            @Mixin Lasting lasting,
+            @Parameters(paramLabel = "NAME", description = HERE) String name)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
-        JsonNode found = worker(client, worker);
-        confirmed.require(worker, "This stops the process of " + worker + " for " + time);
-        ProcessHandle process = process(found);
-        Watch watch = new Watch(client, found.path("job").asText(""));
-        Signals.send("STOP", process.pid());
-        Thread undo = new Thread(() -> goOn(process));
-        Runtime.getRuntime().addShutdownHook(undo);
-        try {
-            int exitCode = watch.tell(FaultKind.HANG_WORKER);
-            TimeUnit.MILLISECONDS.sleep(Math.max(0, time.millis() - watch.elapsedMs()));
-            return exitCode;
-        } finally {
-            goOn(process);
-            Runtime.getRuntime().removeShutdownHook(undo);
-        }
+        DrillTarget target = DrillTarget.find(client.status(), name);
+        List<ProcessHandle> processes = target.processes();
+        confirmed.require(name, "This stops " + name + " for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.HANG_WORKER);
+        Damage stopped = Damage.of(
+                () -> Signals.send("STOP", processes),
+                () -> Signals.send("CONT", processes),
+                "kill -CONT the processes " + processes);
+        return watch.follow(stopped, lasting.time);
     }
 
-    private static void goOn(ProcessHandle process) {
-        try {
-            Signals.send("CONT", process.pid());
-        } catch (IOException e) {
-            System.err.println("process " + process.pid() + " still stands still: kill -CONT it; " + e.getMessage());
-        }
+    @Command(name = "cut", description = "Take a machine of a lab off the network.", mixinStandardHelpOptions = true)
+    int cut(@Mixin ClusterOptions cluster, @Mixin Confirmed confirmed, @Mixin Lasting lasting, @Mixin Link link)
+            throws IOException, InterruptedException {
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), link.machine);
+        int machine = target.machine();
+        confirmed.require(link.machine, "This takes " + link.machine + " off the network for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.CUT_MACHINE);
+        return watch.follow(link.harm("cut " + machine, machine), lasting.time);
+    }
+
+    @Command(name = "slow", description = "Give a machine of a lab a slow network.", mixinStandardHelpOptions = true)
+    int slow(
+            @Mixin ClusterOptions cluster,
+            @Mixin Confirmed confirmed,
+            @Mixin Lasting lasting,
+            @Mixin Link link,
+            @Mixin RateOption limit)
+            throws IOException, InterruptedException {
+        LinkRate rate = limit.rate();
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), link.machine);
+        int machine = target.machine();
+        confirmed.require(link.machine, "This limits " + link.machine + " to " + rate + " for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.SLOW_MACHINE);
+        return watch.follow(link.harm("slow " + machine + " " + rate, machine), lasting.time);
+    }
+
+    /** The loss of a control node has a promise of its own, however it comes about. */
+    private DrillWatch watch(ApiClient client, DrillTarget target, FaultKind kind) {
+        boolean control = target.control() && kind != FaultKind.SLOW_MACHINE;
+        return new DrillWatch(client, target.jobs(), control ? FaultKind.KILL_CONTROL : kind, this::say);
     }
 
     @Command(
@@ -133,15 +184,10 @@ final class DrillCommand implements Runnable {
         confirmed.require(run.toString(), "No checkpoint of " + run + " can be written for " + time);
         Path aside = run.resolve(CheckpointLocation.FOLDER + ".drill");
         long before = lines(run);
-        Thread undo = new Thread(() -> putBack(folder, aside));
-        Runtime.getRuntime().addShutdownHook(undo);
-        try {
-            Files.move(folder, aside);
+        try (Damage full = Damage.of(
+                () -> Files.move(folder, aside), () -> putBack(folder, aside), "move " + aside + " back to " + folder)) {
             Files.writeString(folder, "steel drill fill put this here, and takes it away again\n");
             TimeUnit.MILLISECONDS.sleep(time.millis());
-        } finally {
-            putBack(folder, aside);
-            Runtime.getRuntime().removeShutdownHook(undo);
         }
         long made = lines(run) - before;
         say("promised: training goes on, the job says what it waits for, and the last good checkpoint stays");
@@ -149,15 +195,9 @@ final class DrillCommand implements Runnable {
         return made > 0 ? 0 : CommandFailure.FAILED;
     }
 
-    private static void putBack(Path folder, Path aside) {
-        try {
-            if (Files.isDirectory(aside)) {
-                Files.deleteIfExists(folder);
-                Files.move(aside, folder);
-            }
-        } catch (IOException e) {
-            System.err.println("move " + aside + " back to " + folder + ": " + e.getMessage());
-        }
+    private static void putBack(Path folder, Path aside) throws IOException {
+        Files.deleteIfExists(folder);
+        Files.move(aside, folder);
     }
 
     private static long lines(Path run) throws IOException {
@@ -191,19 +231,14 @@ final class DrillCommand implements Runnable {
         confirmed.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
         Path file = files.get(files.size() / 2);
         long at = Files.size(file) / 2;
-        flip(file, at);
-        Thread undo = new Thread(() -> flipBack(file, at));
-        Runtime.getRuntime().addShutdownHook(undo);
         int verified;
-        try {
+        try (Damage flipped = Damage.of(
+                () -> flip(file, at), () -> flip(file, at), "flip bit 0 of byte " + at + " of " + file + " back")) {
             verified = new CommandLine(new CheckpointCommand())
                     .setOut(spec.commandLine().getErr())
                     .setErr(spec.commandLine().getErr())
                     .setExecutionExceptionHandler((failure, line, parsed) -> CommandFailure.FAILED)
                     .execute("verify", checkpoint.toString());
-        } finally {
-            flip(file, at);
-            Runtime.getRuntime().removeShutdownHook(undo);
         }
         say("promised: a damaged checkpoint is never loaded; the one before takes its place");
         say("observed: bit 0 of byte " + at + " of " + file.getFileName() + " was "
@@ -218,78 +253,6 @@ final class DrillCommand implements Runnable {
             bytes.seek(at);
             bytes.write(value ^ 1);
             bytes.getFD().sync();
-        }
-    }
-
-    private static void flipBack(Path file, long at) {
-        try {
-            flip(file, at);
-        } catch (IOException e) {
-            System.err.println("bit 0 of byte " + at + " of " + file + " is still flipped: " + e.getMessage());
-        }
-    }
-
-    private static JsonNode worker(ApiClient client, String name) {
-        for (JsonNode worker : client.status().path("workers")) {
-            if (worker.path("id").asText().equals(name)) {
-                return worker;
-            }
-        }
-        throw new CommandFailure(
-                CommandFailure.NOT_FOUND, "there is no worker '" + name + "'; steel status lists them");
-    }
-
-    private static ProcessHandle process(JsonNode worker) {
-        return ProcessHandle.of(worker.path("pid").asLong(-1))
-                .filter(WorkerProcesses::isOne)
-                .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.NOT_FOUND,
-                        "worker " + worker.path("id").asText()
-                                + " does not run on this machine: type the command on that of "
-                                + worker.path("node").asText()));
-    }
-
-    /** How a job goes on behind a fault. */
-    private final class Watch {
-        private final ApiClient client;
-        private final String job;
-        private final long generation;
-        private final long beganNs;
-
-        private Watch(ApiClient client, String job) {
-            this.client = client;
-            this.job = job;
-            this.generation =
-                    job.isEmpty() ? 0 : client.job(job).path("generation").asLong();
-            this.beganNs = System.nanoTime();
-        }
-
-        private long elapsedMs() {
-            return (System.nanoTime() - beganNs) / 1_000_000;
-        }
-
-        private int tell(FaultKind kind) throws InterruptedException {
-            if (job.isEmpty()) {
-                say("observed: the worker had no job; it is started again by itself");
-                return 0;
-            }
-            say(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.promise(), kind.promisedSeconds()));
-            while (elapsedMs() < PATIENCE_S * 1000L) {
-                JsonNode now = client.job(job);
-                if (now.path("generation").asLong() > generation) {
-                    say(String.format(
-                            Locale.ROOT,
-                            "observed: step %d of job %s after %.2f s, with %d workers",
-                            now.path("step").asLong(),
-                            job,
-                            elapsedMs() / 1e3,
-                            now.path("workers").asInt()));
-                    return elapsedMs() <= 1000 * kind.promisedSeconds() ? 0 : CommandFailure.FAILED;
-                }
-                TimeUnit.MILLISECONDS.sleep(20);
-            }
-            say("observed: no step within " + PATIENCE_S + " s; steel job " + job + " says why");
-            return CommandFailure.FAILED;
         }
     }
 }

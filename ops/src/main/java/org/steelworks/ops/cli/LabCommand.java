@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import picocli.CommandLine.Mixin;
 import org.steelworks.ops.lab.LabControl;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -172,21 +173,10 @@ final class LabCommand implements Runnable {
     @Command(name = "slow", description = "Give a machine a slow network.", mixinStandardHelpOptions = true)
     int slow(
             @Parameters(paramLabel = "MACHINE") int machine,
-            @Option(
-                            names = "--rate",
-                            paramLabel = "R",
-                            defaultValue = "100Mbit",
-                            description = "What it sends and receives at most, each (default: ${DEFAULT-VALUE}).")
-                    String rate,
+            @Mixin RateOption limit,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
-        LinkRate asked;
-        try {
-            asked = LinkRate.of(rate);
-        } catch (IllegalArgumentException e) {
-            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
-        }
-        return ask(dir, "slow " + machine + " " + asked);
+        return ask(dir, "slow " + machine + " " + limit.rate());
     }
 
     @Command(name = "heal", description = "Connect a machine again, at full speed.", mixinStandardHelpOptions = true)

@@ -253,7 +253,7 @@ public final class Campaign {
                 later(fault, () -> lab.start(machine));
             }
             case KILL_CONTROL -> {
-                lab.killLeader();
+                lab.killControl(machine);
                 later(fault, () -> lab.start(machine));
             }
             case STOP_DATABASE -> {

@@ -11,7 +11,7 @@ public enum FaultKind {
     /** All processes of a machine end at once; it is started again later. */
     KILL_MACHINE(5, 12, "the others go on from the last decided step"),
     /** The machine with the jobs ends at once, and is started again later. */
-    KILL_CONTROL(90, 6, "its jobs go on by themselves once it is back"),
+    KILL_CONTROL(90, 6, "its jobs go on by themselves, on another control node or once it is back"),
     /** A machine is off the network for a while. */
     CUT_MACHINE(6, 12, "it is left out, and comes back"),
     /** A machine's network is slow for a while. */

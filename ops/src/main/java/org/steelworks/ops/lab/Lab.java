@@ -170,6 +170,11 @@ public final class Lab implements AutoCloseable {
         run(command.toArray(String[]::new));
     }
 
+    /** Drops all that comes to the machine from one other; the opposite way stays open. */
+    public void deafen(int machine, int to) throws IOException {
+        run("ip", "-n", space(machine), "rule", "add", "pref", WALL, "iif", "wire", "from", address(to), "blackhole");
+    }
+
     /** Connects the machine again as it was at first. */
     public void heal(int machine) throws IOException {
         run("ip", "-n", space(0), "link", "set", port(machine), "up");

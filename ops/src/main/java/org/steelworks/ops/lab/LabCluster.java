@@ -1,5 +1,10 @@
 package org.steelworks.ops.lab;
 
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.OptionalInt;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
@@ -27,6 +32,7 @@ public final class LabCluster implements AutoCloseable {
     private static final int CONTROL_PORT = 7701;
     private static final int DATA_PORT = 7710;
     private static final int HTTP_PORT = 7600;
+    private static final String NAME = "machine-";
     private static final String SOCKET = "web.sock";
 
     private final Path dir;
@@ -35,7 +41,7 @@ public final class LabCluster implements AutoCloseable {
     private final Lab lab;
     private final Authority authority;
     private final Map<Integer, Process> nodes = new HashMap<>();
-    /** Control nodes, the one that was started first at the head: it has the jobs. */
+    /** Control nodes, the one that was started first at the head. */
     private final List<Integer> controls = new ArrayList<>();
 
     private final Map<Integer, Process> inside = new HashMap<>();
@@ -96,7 +102,14 @@ public final class LabCluster implements AutoCloseable {
     }
 
     private static String name(int machine) {
-        return "machine-" + machine;
+        return NAME + machine;
+    }
+
+    /** The number of the machine whose node has this name. */
+    public static OptionalInt machine(String node) {
+        return node.matches(NAME + "\\d{1,3}")
+                ? OptionalInt.of(Integer.parseInt(node.substring(NAME.length())))
+                : OptionalInt.empty();
     }
 
     private Path bundle(int machine) {
@@ -200,19 +213,39 @@ public final class LabCluster implements AutoCloseable {
         lab.kill(machine);
     }
 
-    /** The machine that has the jobs now, as far as that follows from when nodes were started. */
-    public synchronized int leader() {
-        return controls.stream()
-                .filter(machine -> nodes.get(machine).isAlive())
-                .findFirst()
-                .orElse(1);
+    /** The process of a machine's node. */
+    public synchronized ProcessHandle node(int machine) {
+        return nodes.get(machine).toHandle();
     }
 
-    /** Ends all processes of the machine that has the jobs; {@link #start} brings it back, and the way to its dashboard. */
-    public synchronized void killLeader() throws IOException {
-        int leader = leader();
-        lab.kill(leader);
-        nodes.get(leader).destroyForcibly();
+    /** The machine that coordinates a run now; while none does, the one that was started first. */
+    public synchronized int leader() {
+        List<Integer> living =
+                controls.stream().filter(machine -> nodes.get(machine).isAlive()).toList();
+        return living.stream().filter(this::coordinates).findFirst().orElse(living.isEmpty() ? 1 : living.get(0));
+    }
+
+    /** A coordinator has a run's ledger and events open together; who copies them opens one after the other. */
+    private boolean coordinates(int machine) {
+        Set<String> open = new HashSet<>();
+        try (DirectoryStream<Path> links = Files.newDirectoryStream(Path.of("/proc/" + node(machine).pid(), "fd"))) {
+            for (Path link : links) {
+                try {
+                    open.add(String.valueOf(Files.readSymbolicLink(link).getFileName()));
+                } catch (IOException e) {
+                    // closed meanwhile
+                }
+            }
+        } catch (IOException | DirectoryIteratorException ended) {
+            return false;
+        }
+        return open.containsAll(List.of("ledger.jsonl", "events.jsonl"));
+    }
+
+    /** Ends all processes of a machine that can have the jobs; {@link #start} brings it back, and the way to its dashboard. */
+    public synchronized void killControl(int machine) throws IOException {
+        lab.kill(machine);
+        nodes.get(machine).destroyForcibly();
     }
 
     /** Deletes what a machine that was killed has on its disk. */

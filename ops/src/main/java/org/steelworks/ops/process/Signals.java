@@ -1,10 +1,21 @@
 package org.steelworks.ops.process;
 
+import java.util.List;
 import java.io.IOException;
 
 /** Signals to processes of this machine. */
 public final class Signals {
     private Signals() {}
+
+    /** Sends one to each, in their order. */
+    public static void send(String signal, List<ProcessHandle> processes) throws IOException {
+        for (ProcessHandle process : processes) {
+            // the id of one that has ended may be another's by now
+            if (process.isAlive()) {
+                send(signal, process.pid());
+            }
+        }
+    }
 
     /** Sends one; a process that has ended is no error. */
     public static void send(String signal, long pid) throws IOException {

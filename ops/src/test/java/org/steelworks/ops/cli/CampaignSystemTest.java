@@ -67,17 +67,6 @@ class CampaignSystemTest {
         }
     }
 
-    /** Where each machine that can have the jobs finds it under the same path, and this one, too. */
-    private Path recipe(LabRun commands) throws IOException {
-        if (!LONG) {
-            return DrillRun.write(commands.lab().folder(1).resolve("drill"));
-        }
-        for (int machine = 1; machine <= MACHINES; machine++) {
-            DrillRun.write(commands.lab().folder(machine).resolve("drill"));
-        }
-        return DrillRun.write(commands.lab().lab().own().resolve("drill"));
-    }
-
     /** All workers of all machines at once, so that each machine needs a copy of a checkpoint. */
     private static void loseAllState(LabRun commands, Campaign campaign, StepClock steps) throws IOException {
         await("a checkpoint").atMost(LabRun.DEADLINE).until(() -> {
@@ -99,10 +88,7 @@ class CampaignSystemTest {
         long seed = Long.getLong("steel.seed", 5);
         try (LabRun commands =
                 LONG ? LabRun.shared(dir.resolve("lab"), 2, SOON) : new LabRun(dir.resolve("lab"), SOON)) {
-            for (int i = 0; i < MACHINES; i++) {
-                commands.lab().add();
-            }
-            Path recipe = recipe(commands);
+            Path recipe = commands.machinesWithDrillRun(MACHINES);
             List<TrainedRun> runs = commands.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));
             String job = runs.get(0).dir().getFileName().toString();
@@ -139,25 +125,7 @@ class CampaignSystemTest {
                             one.recoveries().p99()));
 
             assertThat(faults).isNotEmpty();
-            for (TrainedRun run : runs) {
-                await("the run ends with a checkpoint, and is copied")
-                        .atMost(LabRun.DEADLINE)
-                        .pollInterval(Duration.ofSeconds(1))
-                        .until(() -> {
-                            commands.steel("stop", job);
-                            Path events = run.dir().resolve("events.jsonl");
-                            return Files.exists(events)
-                                    && Files.readString(events).contains("\"type\":\"ended\"");
-                        });
-            }
-            int last = (int) runs.get(0).steps();
-            CliRun calm = CliRun.of(
-                    "train", recipe, "--dir", dir.resolve("calm"), "--workers", 1, "--set", "train.steps=" + last);
-            assertThat(calm.exitCode()).as(calm.err()).isZero();
-            for (TrainedRun run : runs) {
-                await("its last lines are copied").atMost(LabRun.DEADLINE).until(() -> run.steps() == last);
-                run.assertSameAs(new TrainedRun(dir.resolve("calm")), last);
-            }
+            commands.stopAndCompare(runs, recipe, dir.resolve("calm"));
         }
     }
 }

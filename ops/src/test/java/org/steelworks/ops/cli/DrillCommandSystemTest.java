@@ -56,6 +56,7 @@ class DrillCommandSystemTest {
                     .isEqualTo(4);
             assertThat(steel("drill", "kill", "node-1/w0", "--yes", "node-1/w1").err())
                     .contains("nothing was done");
+            assertThat(steel("drill", "cut", "node-1", "--yes", "node-1").err()).contains("is no machine of a lab");
             CliRun killed = steel("drill", "kill", "node-1/w0", "--yes", "node-1/w0");
             assertThat(killed.out()).contains("promised: the others go on").containsPattern("observed: step \\d+");
 

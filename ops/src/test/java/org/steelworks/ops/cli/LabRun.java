@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.drill.DrillRun;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class LabRun implements AutoCloseable {
     private final int controls;
     private final List<Integer> ports = new ArrayList<>();
     private PostgresServer database;
+    private Path submitted;
 
     /**
      * The first machine has the jobs, and each has a worker.
@@ -75,6 +77,18 @@ final class LabRun implements AutoCloseable {
         return CliRun.of(all.toArray());
     }
 
+    /** Starts machines; gives a recipe that each control node finds under the same path, and this machine, too. */
+    Path machinesWithDrillRun(int machines) throws IOException {
+        for (int i = 0; i < machines; i++) {
+            lab.add();
+        }
+        for (int machine = 2; machine <= controls; machine++) {
+            DrillRun.write(lab.folder(machine).resolve("drill"));
+        }
+        Path first = DrillRun.write(lab.folder(1).resolve("drill"));
+        return controls == 1 ? first : DrillRun.write(lab.lab().own().resolve("drill"));
+    }
+
     /** Submits a recipe of the control nodes as soon as they answer; the files of its run, on each of them. */
     List<TrainedRun> submitted(Path recipe) throws IOException {
         await("the first machine serves").atMost(DEADLINE).until(lab::serves);
@@ -82,9 +96,10 @@ final class LabRun implements AutoCloseable {
             ports.add(FreePort.find());
             lab.serve(machine, ports.get(machine - 1));
         }
+        submitted = recipe;
         CliRun[] answer = new CliRun[1];
         await("the first machine answers").atMost(DEADLINE).until(() -> {
-            answer[0] = steel("submit", recipe, "--key", "once");
+            answer[0] = submitAgain();
             return answer[0].exitCode() == 0;
         });
         String job = answer[0].out().strip();
@@ -101,6 +116,34 @@ final class LabRun implements AutoCloseable {
     /** The same where one machine has the jobs. */
     TrainedRun submit(Path recipe) throws IOException {
         return submitted(recipe).get(0);
+    }
+
+    /** With the key of the first time. */
+    CliRun submitAgain() {
+        return steel("submit", submitted, "--key", "once");
+    }
+
+    /** Stops the run: each of its copies has the bits of one worker that trains as many steps undisturbed. */
+    void stopAndCompare(List<TrainedRun> copies, Path recipe, Path calm) throws IOException {
+        for (TrainedRun copy : copies) {
+            await("the run ends with a checkpoint, and is copied")
+                    .atMost(DEADLINE)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() -> {
+                        steel("stop", copy.dir().getFileName());
+                        return copy.stopped();
+                    });
+        }
+        int last = 0;
+        for (TrainedRun copy : copies) {
+            last = Math.max(last, (int) copy.steps());
+        }
+        int steps = last;
+        TrainedRun undisturbed = TrainedRun.calm(recipe, calm, steps);
+        for (TrainedRun copy : copies) {
+            await("its last lines are copied").atMost(DEADLINE).until(() -> copy.steps() == steps);
+            copy.assertSameAs(undisturbed, steps);
+        }
     }
 
     @Override

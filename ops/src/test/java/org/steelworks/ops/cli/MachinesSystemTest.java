@@ -1,5 +1,9 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.lab.LabControl;
+import java.util.concurrent.CompletableFuture;
+import java.util.ArrayList;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -37,15 +41,25 @@ class MachinesSystemTest {
                 .until(() -> lastStep(run).path("workers").asInt() == workers);
     }
 
+    /** Its exit code is not looked at: beside other tests a promise of seconds may be missed. */
+    private static String drill(LabRun commands, String what, String machine, Object... options) {
+        List<Object> all = new ArrayList<>(List.of("drill", what, machine, "--yes", machine));
+        all.addAll(List.of(options));
+        CliRun drill = commands.steel(all.toArray());
+        assertThat(drill.out()).as(drill.err()).containsPattern("observed: step \\d+");
+        return drill.out();
+    }
+
     @Test
     void shouldEndWithTheBitsOfOneWorkerWhicheverMachineIsLost() throws Exception {
         // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
         try (LabRun commands = new LabRun(
-                dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s")) {
+                dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s");
+ LabControl control = LabControl.serve(dir.resolve("lab"), commands.lab())) {
             LabCluster lab = commands.lab();
             lab.add();
             int second = lab.add();
-            int third = lab.add();
+            lab.add();
             Path recipe = TinyRun.write(lab.folder(1).resolve("job"), 1_000_000);
             Files.writeString(
                     recipe,
@@ -55,25 +69,23 @@ class MachinesSystemTest {
             Path run = commands.submit(recipe).dir();
             awaitWorkers(run, 3);
 
-            lab.kill(second);
+            Path folder = dir.resolve("lab");
+            assertThat(drill(commands, "slow", "machine-2", "--dir", folder, "--for", "2s"))
+                    .contains("promised: training goes on");
+            assertThat(drill(commands, "hang", "machine-2", "--for", "1s")).contains("promised: it is left out");
+            awaitWorkers(run, 3);
+            assertThat(drill(commands, "kill", "machine-2")).contains("within 5 s");
+            assertThat(lab.hasEnded(second)).isTrue();
             lab.wipe(second);
             awaitWorkers(run, 2);
-            lab.cut(third);
+            CompletableFuture<String> cut =
+                    CompletableFuture.supplyAsync(() -> drill(commands, "cut", "machine-3", "--dir", folder, "--for", "15s"));
             awaitWorkers(run, 1);
-            lab.heal(third);
+            assertThat(cut.get()).contains("promised: it is left out");
             lab.add();
             awaitWorkers(run, 3);
 
-            assertThat(commands.steel("stop", run.getFileName()).exitCode()).isZero();
-            await("the run ends with a checkpoint")
-                    .atMost(LabRun.DEADLINE)
-                    .until(() -> Files.readString(run.resolve("events.jsonl")).contains("\"type\":\"ended\""));
-            int steps = lastStep(run).path("step").asInt();
-
-            CliRun calm = CliRun.of(
-                    "train", recipe, "--dir", dir.resolve("calm"), "--workers", 1, "--set", "train.steps=" + steps);
-            assertThat(calm.exitCode()).as(calm.err()).isZero();
-            new TrainedRun(run).assertSameAs(new TrainedRun(dir.resolve("calm")), steps);
+            commands.stopAndCompare(List.of(new TrainedRun(run)), recipe, dir.resolve("calm"));
         }
     }
 }

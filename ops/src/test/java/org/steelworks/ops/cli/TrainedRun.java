@@ -11,6 +11,21 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 
 /** What a training run left in its folder. */
 record TrainedRun(Path dir) {
+    /** Trains so many steps with one worker. */
+    static TrainedRun calm(Path recipe, Path dir, int steps) {
+        CliRun calm = CliRun.of("train", recipe, "--dir", dir, "--workers", 1, "--set", "train.steps=" + steps);
+        assertThat(calm.exitCode()).as(calm.err()).isZero();
+        return new TrainedRun(dir);
+    }
+
+    /** Whether it has ended because it was told to. */
+    boolean stopped() throws IOException {
+        Path events = dir.resolve("events.jsonl");
+        return Files.exists(events)
+                && Files.readAllLines(events).stream()
+                        .anyMatch(line -> line.contains("\"type\":\"ended\"") && line.contains("stopped as requested"));
+    }
+
     /** Lines of its metrics so far. */
     long steps() throws IOException {
         Path metrics = dir.resolve("metrics.jsonl");

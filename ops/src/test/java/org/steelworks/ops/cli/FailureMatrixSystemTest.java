@@ -1,0 +1,83 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
+
+/**
+ * One run in a lab with default settings suffers the {@link LabFaults} in turn, and ends with the bits of a calm one. Prints the times
+ * that docs/faults.md has. {@code -Dsteel.faults=12,35} chooses rows, {@code all} takes all.
+ */
+class FailureMatrixSystemTest {
+    private static final List<String> CHOSEN =
+            List.of(System.getProperty("steel.faults", "12").split(","));
+
+    @TempDir
+    private Path dir;
+
+    private LabRun commands;
+
+    @AfterEach
+    void end() throws Exception {
+        if (commands != null) {
+            commands.close();
+        }
+    }
+
+    @TestFactory
+    Stream<DynamicTest> faults() throws Exception {
+        List<Method> rows = Arrays.stream(LabFaults.class.getDeclaredMethods())
+                .filter(row -> row.isAnnotationPresent(Faults.class))
+                .filter(row -> CHOSEN.contains("all")
+                        || Arrays.stream(numbers(row)).anyMatch(number -> CHOSEN.contains(Integer.toString(number))))
+                .sorted(Comparator.comparingInt(row -> numbers(row)[0]))
+                .toList();
+        assertThat(rows).as("faults of a lab among %s", CHOSEN).isNotEmpty();
+
+        commands = LabRun.shared(dir.resolve("lab"), 1);
+        Path recipe = commands.machinesWithDrillRun(LabFaults.MACHINES.size());
+        List<TrainedRun> copies = commands.submitted(recipe);
+        WatchedRun run = new WatchedRun(copies);
+        LabFaults faults = new LabFaults(commands, copies, run);
+        run.calmWith(LabFaults.MACHINES.size());
+        return Stream.concat(
+                rows.stream().map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
+                Stream.of(DynamicTest.dynamicTest(
+                        "the bits of a calm run", () -> commands.stopAndCompare(copies, recipe, dir.resolve("calm")))));
+    }
+
+    private static int[] numbers(Method row) {
+        return row.getAnnotation(Faults.class).value();
+    }
+
+    private static String name(Method row) {
+        return "fault " + Arrays.toString(numbers(row)) + " " + row.getName();
+    }
+
+    private static void suffer(Method row, LabFaults faults, WatchedRun run) throws Throwable {
+        LocalTime began = LocalTime.now(ZoneOffset.UTC).withNano(0);
+        double from = run.now();
+        run.mark();
+        try {
+            row.invoke(faults);
+            run.calmWith(LabFaults.MACHINES.size());
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        } finally {
+            System.out.println(began + " " + name(row) + ": " + run.report(from));
+        }
+    }
+}

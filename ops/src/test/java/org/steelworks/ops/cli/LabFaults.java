@@ -1,0 +1,340 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.lab.LabCluster;
+import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.process.Signals;
+
+/**
+ * Rows of the failure matrix, done to three machines that each have a control node and a worker. Each begins while all of them train,
+ * and undoes what the cluster cannot undo itself.
+ */
+final class LabFaults {
+    static final List<Integer> MACHINES = List.of(1, 2, 3);
+
+    private final LabRun commands;
+    private final LabCluster lab;
+    private final List<TrainedRun> copies;
+    private final WatchedRun run;
+    private final String job;
+    private final Random random = new Random(Long.getLong("steel.seed", 0));
+
+    LabFaults(LabRun commands, List<TrainedRun> copies, WatchedRun run) {
+        this.commands = commands;
+        this.lab = commands.lab();
+        this.copies = copies;
+        this.run = run;
+        this.job = copies.get(0).dir().getFileName().toString();
+    }
+
+    @Faults({1, 2, 3, 4, 5, 6, 7})
+    void workerKilledInAnyPhase() throws IOException {
+        for (int kill = 0; kill < Integer.getInteger("steel.faults.kills", 1); kill++) {
+            run.calmWith(3);
+            run.mark();
+            run.lasts(0.3 * random.nextDouble());
+            signalWorkers("KILL", 1 + kill % 3);
+            run.nextStep();
+            assertThat(run.events()).doesNotContain("has no holder");
+        }
+    }
+
+    @Faults(10)
+    void joinerKilled() throws IOException {
+        killWhileOneJoins(1, 1);
+    }
+
+    @Faults({11, 71})
+    void sourceOfAJoinerKilled() throws IOException {
+        killWhileOneJoins(2, 3);
+    }
+
+    private void killWhileOneJoins(int joiner, int victim) throws IOException {
+        signalWorkers("KILL", joiner);
+        run.event(" joins");
+        signalWorkers("KILL", victim);
+        run.nextStep();
+    }
+
+    @Faults({12, 70})
+    void twoWorkersKilled() throws IOException {
+        signalWorkers("KILL", 1, 2);
+        run.nextStep();
+    }
+
+    @Faults(13)
+    void allWorkersKilled() throws IOException {
+        signalWorkers("KILL", 1, 2, 3);
+        run.nextStep();
+    }
+
+    @Faults(14)
+    void allMachinesKilled() throws IOException {
+        for (int machine : MACHINES) {
+            lab.kill(machine);
+        }
+        for (int machine : MACHINES) {
+            restart(machine);
+        }
+        run.nextStep();
+    }
+
+    @Faults(16)
+    void nativeCrash() throws IOException {
+        signalWorkers("SEGV", follower());
+        run.nextStep();
+        run.event("crash.log");
+    }
+
+    @Faults({18, 19, 20, 45})
+    void workerHangs() throws IOException {
+        for (int machine : MACHINES) {
+            run.calmWith(3);
+            signalWorkers("STOP", machine);
+            run.nextStep();
+            assertThat(run.events().lines().filter(line -> line.contains("\"expelled\"")))
+                    .as("who was left out")
+                    .isNotEmpty()
+                    .allMatch(line -> line.contains("machine-" + machine + "/w0"));
+        }
+    }
+
+    @Faults(21)
+    void workerThrottled() throws Exception {
+        List<ProcessHandle> worker = lab.workers(follower());
+        Process throttle = new ProcessBuilder(
+                        "sh",
+                        "-c",
+                        "while kill -STOP $0; do sleep 0.09; kill -CONT $0; sleep 0.01; done",
+                        Long.toString(worker.get(0).pid()))
+                .start();
+        try {
+            run.time("named", () -> run.events().contains("\"type\":\"slow\""));
+            run.noteLongestStep();
+        } finally {
+            throttle.destroyForcibly().waitFor();
+            Signals.send("CONT", worker);
+        }
+    }
+
+    @Faults({25, 62})
+    void coordinatorWithoutWorkerKilled() throws IOException {
+        int leader = lab.leader();
+        succeeds("drain", "machine-" + leader);
+        run.calmWith(2);
+        run.mark();
+        lab.kill(leader);
+        run.time("status", () -> commands.steel("status").exitCode() == 0);
+        run.time("job", () -> commands.steel("job", job).exitCode() == 0);
+        run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
+        run.calmWith(2);
+        run.noteLongestStep();
+        assertThat(run.events()).doesNotContain("has no holder");
+        restart(leader);
+        succeeds("drain", "machine-" + leader, "--undo");
+    }
+
+    @Faults(26)
+    void coordinatorKilledInAGenerationChange() throws IOException {
+        int leader = lab.leader();
+        signalWorkers("KILL", leader);
+        run.event("\"stopping\"");
+        lab.kill(leader);
+        run.mark();
+        run.nextStep();
+        restart(leader);
+    }
+
+    @Faults(27)
+    void coordinatorAndItsSuccessorKilled() throws IOException {
+        for (int turn = 0; turn < 2; turn++) {
+            run.calmWith(3);
+            int leader = lab.leader();
+            run.mark();
+            lab.kill(leader);
+            restart(leader);
+            run.nextStep();
+        }
+    }
+
+    @Faults(28)
+    void coordinatorStandsStillForAMinute() throws IOException {
+        List<ProcessHandle> node = List.of(lab.node(lab.leader()));
+        Signals.send("STOP", node);
+        run.nextStep();
+        run.lasts(60);
+        Signals.send("CONT", node);
+    }
+
+    @Faults({29, 31, 43})
+    void nodeKilledAndStartedAtOnce() throws IOException {
+        int machine = follower();
+        List<ProcessHandle> workers = lab.workers(machine);
+        lab.node(machine).destroyForcibly();
+        run.until("its workers end with it", () -> lab.workers(machine).stream().noneMatch(workers::contains));
+        restart(machine);
+        run.nextStep();
+    }
+
+    @Faults({32, 33})
+    void rollingRestart() throws IOException {
+        int leader = lab.leader();
+        for (int machine : List.of(leader % 3 + 1, (leader + 1) % 3 + 1, leader)) {
+            run.calmWith(3);
+            run.mark();
+            lab.node(machine).destroy();
+            run.nextStep();
+            restart(machine);
+        }
+    }
+
+    @Faults(35)
+    void machineCutOff() throws IOException {
+        cutFor(follower(), 40);
+    }
+
+    @Faults(36)
+    void coordinatorCutOff() throws IOException {
+        cutFor(lab.leader(), 30);
+    }
+
+    private void cutFor(int machine, int seconds) throws IOException {
+        lab.cut(machine);
+        run.nextStep();
+        run.lasts(seconds);
+        lab.heal(machine);
+    }
+
+    @Faults(37)
+    void oneWayLoss() throws IOException {
+        int leader = lab.leader();
+        lab.lab().deafen(leader % 3 + 1, (leader + 1) % 3 + 1);
+        run.nextStep();
+        lab.heal(leader % 3 + 1);
+    }
+
+    @Faults(38)
+    void everyMachineAlone() throws IOException {
+        lab.cut(1);
+        lab.cut(2);
+        run.lasts(25);
+        lab.heal(1);
+        lab.heal(2);
+        run.mark();
+        run.nextStep();
+    }
+
+    @Faults(39)
+    void linkOnAndOff() throws IOException {
+        int machine = follower();
+        for (int second = 0; second < 24; second += 4) {
+            lab.cut(machine);
+            run.lasts(second + 2);
+            lab.heal(machine);
+            run.lasts(second + 4);
+        }
+    }
+
+    @Faults(40)
+    void linkOfOneMegabit() throws IOException {
+        int machine = follower();
+        lab.slow(machine, LinkRate.of("1Mbit"));
+        run.nextStep();
+        run.lasts(30);
+        run.noteLongestStep();
+        lab.heal(machine);
+    }
+
+    @Faults(42)
+    void dataPortsCut() throws IOException {
+        int machine = follower();
+        lab.cutData(machine);
+        run.nextStep();
+        lab.heal(machine);
+    }
+
+    @Faults(48)
+    void checkpointsRefused() throws Exception {
+        Path folder = copies.get(lab.leader() - 1).dir();
+        CompletableFuture<CliRun> drill =
+                CompletableFuture.supplyAsync(() -> CliRun.of("drill", "fill", folder, "--yes", folder, "--for", "10s"));
+        run.until("the drill ends", drill::isDone);
+        assertThat(drill.get().exitCode()).as(drill.get().err()).isZero();
+        run.event("checkpoint_failed");
+        run.mark();
+        run.event("checkpoint published");
+    }
+
+    @Faults({50, 51})
+    void newestCheckpointDamagedAndAllWorkersKilled() throws IOException {
+        run.event("checkpoint published");
+        signalWorkers("KILL", 1, 2, 3);
+        Path newest = last(copies.get(lab.leader() - 1).dir().resolve("checkpoints"), "step-\\d+");
+        Path file = last(newest, ".*\\.safetensors");
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
+        run.nextStep();
+        assertThat(run.events()).contains("passed over").contains(file.getFileName().toString());
+    }
+
+    @Faults(55)
+    void databaseAwayForAMinute() throws Exception {
+        commands.database().stop();
+        run.lasts(30);
+        CompletableFuture<CliRun> change = CompletableFuture.supplyAsync(() -> commands.steel("scale", job, "--workers", 1));
+        long before = run.step();
+        run.lasts(60);
+        assertThat(run.step()).isGreaterThan(before);
+        assertThat(change.get().err()).contains("STEEL-2006");
+        commands.database().serve();
+    }
+
+    @Faults(68)
+    void fewerAndMoreWorkers() throws IOException {
+        for (int workers : List.of(1, 3, 2, 3)) {
+            run.mark();
+            succeeds("scale", job, "--workers", workers);
+            run.nextStep();
+            run.calmWith(workers);
+        }
+    }
+
+    /** The first machine that does not coordinate. */
+    private int follower() {
+        return lab.leader() == 1 ? 2 : 1;
+    }
+
+    private void signalWorkers(String signal, int... machines) throws IOException {
+        run.mark();
+        for (int machine : machines) {
+            Signals.send(signal, lab.workers(machine));
+        }
+    }
+
+    private void restart(int machine) throws IOException {
+        run.until("its node has ended", () -> lab.hasEnded(machine));
+        lab.start(machine);
+    }
+
+    private void succeeds(Object... arguments) {
+        run.until(Arrays.toString(arguments), () -> commands.steel(arguments).exitCode() == 0);
+    }
+
+    private static Path last(Path folder, String name) throws IOException {
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.filter(one -> one.getFileName().toString().matches(name))
+                    .max(Path::compareTo)
+                    .orElseThrow();
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package org.steelworks.ops.cli;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.steelworks.ops.drill.StepClock;
+
+/** A stopwatch on a run that faults happen to. It sees steps while it waits. Used by one thread. */
+final class WatchedRun {
+    /** Steps of one generation after which nobody copies state any more, and deadlines are short again. */
+    private static final int CALM_STEPS = 12;
+
+    private final List<TrainedRun> copies;
+    private final StepClock clock;
+    private final long beganNs = System.nanoTime();
+    private final List<String> notes = new ArrayList<>();
+    private double faultAt;
+    private long generation;
+    private int eventsBefore;
+
+    WatchedRun(List<TrainedRun> copies) {
+        this.copies = copies;
+        this.clock = new StepClock(copies.stream().map(TrainedRun::dir).toArray(Path[]::new));
+    }
+
+    double now() {
+        return (System.nanoTime() - beganNs) / 1e9;
+    }
+
+    long step() {
+        return clock.last();
+    }
+
+    /** A fault is made now: times and events count from here. */
+    void mark() throws IOException {
+        eventsBefore = allEvents().length();
+        clock.look(now());
+        faultAt = now();
+        generation = clock.generation();
+    }
+
+    /** Since the mark. */
+    String events() throws IOException {
+        String all = allEvents();
+        return all.substring(Math.min(all.length(), eventsBefore));
+    }
+
+    private String allEvents() throws IOException {
+        String longest = "";
+        for (TrainedRun copy : copies) {
+            Path file = copy.dir().resolve("events.jsonl");
+            String text = Files.exists(file) ? Files.readString(file) : "";
+            longest = text.length() > longest.length() ? text : longest;
+        }
+        return longest;
+    }
+
+    void until(String what, Callable<Boolean> condition) {
+        await(what)
+                .atMost(LabRun.DEADLINE)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> {
+                    clock.look(now());
+                    return condition.call();
+                });
+    }
+
+    /** Waits for something, and notes how long after the mark it came. */
+    void time(String what, Callable<Boolean> condition) {
+        until(what, condition);
+        note("%s after %.2f s", what, now() - faultAt);
+    }
+
+    /** The first step of a later generation that the run did not have before. */
+    void nextStep() {
+        time("next step", () -> clock.generation() > generation);
+    }
+
+    void event(String words) {
+        until("an event with " + words, () -> events().contains(words));
+    }
+
+    /** Lets the fault last until so long after the mark. */
+    void lasts(double seconds) {
+        until("the fault's end", () -> now() >= faultAt + seconds);
+    }
+
+    /** Until so many workers have trained calmly for some steps from now on. */
+    void calmWith(int workers) {
+        long from = step();
+        until(workers + " workers train", () -> {
+            List<StepClock.Seen> steps = clock.steps();
+            if (step() < from + CALM_STEPS) {
+                return false;
+            }
+            StepClock.Seen first = steps.get(steps.size() - CALM_STEPS);
+            return first.workers() == workers && first.generation() == clock.generation();
+        });
+    }
+
+    /** The longest step since the mark as the workers timed it: they may train on while nothing is recorded. */
+    void noteLongestStep() {
+        List<StepClock.Seen> since =
+                clock.steps().stream().filter(step -> step.atSeconds() > faultAt).toList();
+        note(
+                "%d steps in %.1f s, the longest %.2f s",
+                since.size(),
+                now() - faultAt,
+                since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN));
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod")
+    private void note(String format, Object... values) {
+        notes.add(String.format(Locale.ROOT, format, values));
+    }
+
+    /** What was noted since the last report, and the longest time without a recorded step since a moment. */
+    String report(double from) {
+        double longest = 0;
+        double before = from;
+        for (StepClock.Seen step : clock.steps()) {
+            if (step.atSeconds() > from) {
+                longest = Math.max(longest, step.atSeconds() - before);
+                before = step.atSeconds();
+            }
+        }
+        note("longest pause %.2f s in %.0f s", longest, now() - from);
+        String all = String.join("; ", notes);
+        notes.clear();
+        return all;
+    }
+}
