@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.store;
 
+import org.steelworks.core.testkit.Fuzzed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -18,14 +19,16 @@ import org.steelworks.core.testkit.WrongInputs;
 
 /** A safetensors file whose header is wrong is refused; of one that is taken every tensor can be read. */
 @ExtendWith(SeedExtension.class)
-class WrongSafetensorsTest {
+class WrongSafetensorsTest implements Fuzzed {
     private static final long MOST_MEMORY = 16L << 20;
 
-    @TempDir
-    Path folder;
-
     @Test
-    void shouldReadOrRefuseAnyFile(Random random) throws Exception {
+    void shouldReadOrRefuseAnyFile(@TempDir Path folder, Random random) throws Exception {
+        readers(folder).get(0).give(5_000, random);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
         DirectoryStore store = new DirectoryStore(folder);
         SafetensorsHeader header = SafetensorsHeader.sorted(List.of(
                 new SafetensorsHeader.Declared("embed", ElementType.F32, Shape.of(3, 4)),
@@ -36,14 +39,11 @@ class WrongSafetensorsTest {
             writer.finish();
         }
         byte[] sample = Files.readAllBytes(folder.resolve("sample"));
-        new WrongInputs(List.of(sample), FormatException.class, MOST_MEMORY)
-                .giveTo(
+        return List.of(new WrongInputs(List.of(sample), FormatException.class, MOST_MEMORY, 
                         input -> {
                             Files.write(folder.resolve("wrong"), input);
                             readAll(store);
-                        },
-                        5_000,
-                        random);
+                        }));
     }
 
     private static void readAll(Store store) throws IOException {

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Fuzzed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
@@ -31,11 +32,16 @@ import org.steelworks.core.testkit.WrongInputs;
  * what they say; the receiver goes on.
  */
 @ExtendWith(SeedExtension.class)
-class WrongFrameTest {
+class WrongFrameTest implements Fuzzed {
     private static final long RUN = 3;
     private static final int BUCKET = 40;
     /** The longest report has 5 MB. */
     private static final long MOST_MEMORY = 16L << 20;
+
+    private final Sink sink = new Sink();
+    private final DataPlaneCounters counters = new DataPlaneCounters();
+    /** Kept, for its file goes with it. */
+    private ByteBuffer shared;
 
     @TempDir
     Path dir;
@@ -65,24 +71,28 @@ class WrongFrameTest {
     @Test
     void shouldTakeOrDropWhateverAFrameSays(Random random) throws Exception {
         SharedFiles files = new SharedFiles(dir.resolve("aeron"));
-        Sink sink = new Sink();
-        DataPlaneCounters counters = new DataPlaneCounters();
-        FrameReceiver receiver = new FrameReceiver(List.of(), sink, counters, 8, new SharedReader(files), null);
-        receiver.accept(RUN, 1);
         try (SharedMemory memory = new SharedMemory(true, files)) {
-            ByteBuffer shared = memory.allocate(BUCKET);
-            new WrongInputs(samples(memory.find(shared, 0, BUCKET)), null, MOST_MEMORY)
-                    .giveTo(
-                            input -> {
-                                UnsafeBuffer frame = new UnsafeBuffer(sealed(input));
-                                receiver.take(frame, 0, frame.capacity());
-                            },
-                            100_000,
-                            random);
+            inputs(files, memory).give(100_000, random);
         }
 
         assertThat(sink.complete).isGreaterThan(100);
         assertThat(counters.get(Counter.FRAMES_IN)).isGreaterThan(sink.complete);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
+        SharedFiles files = new SharedFiles(folder.resolve("aeron"));
+        return List.of(inputs(files, new SharedMemory(true, files)));
+    }
+
+    private WrongInputs inputs(SharedFiles files, SharedMemory memory) {
+        FrameReceiver receiver = new FrameReceiver(List.of(), sink, counters, 8, new SharedReader(files), null);
+        receiver.accept(RUN, 1);
+        shared = memory.allocate(BUCKET);
+        return new WrongInputs(samples(memory.find(shared, 0, BUCKET)), null, MOST_MEMORY, input -> {
+            UnsafeBuffer frame = new UnsafeBuffer(sealed(input));
+            receiver.take(frame, 0, frame.capacity());
+        });
     }
 
     private static List<byte[]> samples(PlaceFrame place) {

@@ -1,5 +1,6 @@
 package org.steelworks.core.recipe;
 
+import org.steelworks.core.testkit.Fuzzed;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import org.steelworks.core.testkit.WrongInputs;
 
 /** A recipe with any fault is refused as one. */
 @ExtendWith(SeedExtension.class)
-class WrongRecipeTest {
+class WrongRecipeTest implements Fuzzed {
     private static final long MOST_MEMORY = 64L << 20;
     private static final ModelSpec MODEL = new ModelSpec(
             512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
@@ -58,11 +59,13 @@ class WrongRecipeTest {
                 train: {steps: 10, global_batch: 8, micro_batch: 1}
             """);
 
-    @TempDir
-    Path folder;
-
     @Test
-    void shouldReadOrRefuseAnyText(Random random) throws Exception {
+    void shouldReadOrRefuseAnyText(@TempDir Path folder, Random random) throws Exception {
+        readers(folder).get(0).give(10_000, random);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         Files.createDirectories(folder.resolve("model"));
         Path file = folder.resolve("recipe.yaml");
@@ -73,7 +76,6 @@ class WrongRecipeTest {
         List<byte[]> samples = RECIPES.stream()
                 .map(recipe -> recipe.getBytes(StandardCharsets.UTF_8))
                 .toList();
-        new WrongInputs(samples, RecipeException.class, MOST_MEMORY)
-                .giveTo(input -> reader.read(Files.write(file, input), Overrides.none()), 10_000, random);
+        return List.of(new WrongInputs(samples, RecipeException.class, MOST_MEMORY, input -> reader.read(Files.write(file, input), Overrides.none())));
     }
 }

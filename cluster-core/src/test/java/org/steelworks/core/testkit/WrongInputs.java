@@ -1,5 +1,6 @@
 package org.steelworks.core.testkit;
 
+import java.util.Optional;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.sun.management.ThreadMXBean;
@@ -24,6 +25,7 @@ public final class WrongInputs {
     private final List<byte[]> samples;
     private final Class<? extends Exception> refusal;
     private final long mostMemory;
+    private final Reader reader;
     private volatile byte[] present = {};
 
     /** A reader of bytes, called by one thread. */
@@ -39,10 +41,15 @@ public final class WrongInputs {
      * @param refusal the only exception that the reader may throw, null for none
      * @param mostMemory bytes that reading one input may allocate, all in all
      */
-    public WrongInputs(List<byte[]> samples, Class<? extends Exception> refusal, long mostMemory) {
+    public WrongInputs(List<byte[]> samples, Class<? extends Exception> refusal, long mostMemory, Reader reader) {
         this.samples = samples;
         this.refusal = refusal;
         this.mostMemory = mostMemory;
+        this.reader = reader;
+    }
+
+    List<byte[]> samples() {
+        return samples;
     }
 
     /**
@@ -50,7 +57,7 @@ public final class WrongInputs {
      *
      * @param ordinary inputs in an ordinary run
      */
-    public void giveTo(Reader reader, int ordinary, Random random) throws InterruptedException {
+    public void give(int ordinary, Random random) throws InterruptedException {
         Mutator mutator = new Mutator(samples, random);
         long count = (long) ordinary * Integer.getInteger("steel.inputs", 1);
         FutureTask<Void> all = new FutureTask<>(() -> {
@@ -59,7 +66,7 @@ public final class WrongInputs {
             }
             for (long i = 0; i < count; i++) {
                 present = mutator.next();
-                read(reader, present);
+                check(present);
             }
             return null;
         });
@@ -88,7 +95,18 @@ public final class WrongInputs {
         }
     }
 
-    private void read(Reader reader, byte[] input) {
+    /** Fails where the reader is not up to this one. */
+    void check(byte[] input) {
+        // the first input that takes a path pays for loading its classes
+        if (read(input).isPresent()) {
+            read(input).ifPresent(cost -> {
+                throw new AssertionError(shown(input) + " took " + cost);
+            });
+        }
+    }
+
+    /** What it cost, where that is too much. */
+    private Optional<String> read(byte[] input) {
         long memory = THREADS.getCurrentThreadAllocatedBytes();
         long time = THREADS.getCurrentThreadCpuTime();
         try {
@@ -103,9 +121,9 @@ public final class WrongInputs {
         }
         time = THREADS.getCurrentThreadCpuTime() - time;
         memory = THREADS.getCurrentThreadAllocatedBytes() - memory;
-        if (time > MOST_NANOS || memory > mostMemory) {
-            throw new AssertionError(shown(input) + " took " + time / 1_000_000 + " ms and " + memory + " bytes");
-        }
+        return time > MOST_NANOS || memory > mostMemory
+                ? Optional.of(time / 1_000_000 + " ms and " + memory + " bytes")
+                : Optional.empty();
     }
 
     private static String shown(byte[] input) {

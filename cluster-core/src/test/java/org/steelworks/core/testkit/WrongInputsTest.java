@@ -1,5 +1,7 @@
 package org.steelworks.core.testkit;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,7 +15,29 @@ import org.junit.jupiter.api.Test;
 
 class WrongInputsTest {
     private static final byte[] SAMPLE = "steps: 200, seed: 42".getBytes(UTF_8);
-    private static final WrongInputs INPUTS = new WrongInputs(List.of(SAMPLE), IllegalStateException.class, 1 << 20);
+
+    /** Fails at one word, which chance does not find. */
+    private static final class Hidden implements Fuzzed {
+        @Override
+        public List<WrongInputs> readers(Path folder) {
+            return List.of(inputs(input -> {
+                if (new String(input, ISO_8859_1).contains("slag")) {
+                    throw new NullPointerException("behind a word");
+                }
+            }));
+        }
+    }
+
+    private static WrongInputs inputs(WrongInputs.Reader reader) {
+        return new WrongInputs(List.of(SAMPLE), IllegalStateException.class, 1 << 20, reader);
+    }
+
+    @Test
+    void shouldFindByFuzzingWhatHidesBehindAWord(@TempDir Path folder) {
+        assertThatThrownBy(() -> Fuzzer.run(Hidden.class, folder))
+                .hasMessageContaining("is neither read nor refused")
+                .hasMessageContaining("behind a word");
+    }
 
     @Test
     void shouldGiveTheSameManyInputsForASeed() {
@@ -31,19 +55,17 @@ class WrongInputsTest {
 
     @Test
     void shouldTellWhatAReaderIsNotUpTo() throws InterruptedException {
-        INPUTS.giveTo(refusing(new IllegalStateException("not 20 bytes")), 100, new Random(1));
+        inputs(refusing(new IllegalStateException("not 20 bytes"))).give(100, new Random(1));
 
-        assertThatThrownBy(() -> INPUTS.giveTo(refusing(new NullPointerException("x")), 100, new Random(1)))
+        assertThatThrownBy(() -> inputs(refusing(new NullPointerException("x"))).give(100, new Random(1)))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("is neither read nor refused");
-        assertThatThrownBy(() -> INPUTS.giveTo(refusing(new IllegalStateException()), 100, new Random(1)))
+        assertThatThrownBy(() -> inputs(refusing(new IllegalStateException())).give(100, new Random(1)))
                 .hasMessageContaining("is refused without a reason");
-        assertThatThrownBy(() -> INPUTS.giveTo(
+        assertThatThrownBy(() -> inputs(
                         input -> assertThat(
                                         new Random(input.length).ints(1 << 19).toArray())
-                                .isNotEmpty(),
-                        1,
-                        new Random(1)))
+                                .isNotEmpty()).give(1, new Random(1)))
                 .hasMessageContaining(" took ");
     }
 

@@ -1,5 +1,7 @@
 package org.steelworks.data.raw;
 
+import java.util.ArrayList;
+import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.ZstdOutputStream;
@@ -27,7 +29,7 @@ import org.tukaani.xz.XZOutputStream;
 
 /** Fault 53: whatever a raw file holds, its records are read to an end or refused one by one; nothing is thrown. */
 @ExtendWith(SeedExtension.class)
-class WrongRawFileTest {
+class WrongRawFileTest implements Fuzzed {
     private static final int LONGEST = 1 << 16;
     /** A file of 64 KiB that unpacks to a million lines gives as many small records with their causes, one after the other. */
     private static final long MOST_MEMORY = 4L << 30;
@@ -69,15 +71,20 @@ class WrongRawFileTest {
     @ParameterizedTest
     @MethodSource("names")
     void shouldReadAnyBytesToAnEnd(String name, Random random) throws Exception {
-        Path file = folder.resolve(name);
-        new WrongInputs(samples(name), null, MOST_MEMORY)
-                .giveTo(
-                        input -> {
-                            Files.write(file, input);
-                            read(file, name);
-                        },
-                        100,
-                        random);
+        inputs(folder, name).give(100, random);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
+        List<WrongInputs> all = new ArrayList<>();
+        for (String name : names().toList()) {
+            all.add(inputs(folder, name));
+        }
+        return all;
+    }
+
+    private static WrongInputs inputs(Path folder, String name) throws IOException {
+        return new WrongInputs(samples(name), null, MOST_MEMORY, input -> read(Files.write(folder.resolve(name), input), name));
     }
 
     private static void read(Path file, String name) throws IOException {

@@ -1,5 +1,8 @@
 package org.steelworks.ops.architecture;
 
+import java.util.ArrayList;
+import java.nio.file.Path;
+import org.steelworks.core.testkit.Fuzzed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -38,7 +41,7 @@ import org.steelworks.ops.process.WorkerControl;
  * on. An error would end the node.
  */
 @ExtendWith(SeedExtension.class)
-class WrongMessageTest {
+class WrongMessageTest implements Fuzzed {
     private static final long MOST_MEMORY = 16L << 20;
     private static final RunId RUN = new RunId("run-1");
     private static final JobId JOB = new JobId("pretrain-0001");
@@ -48,18 +51,30 @@ class WrongMessageTest {
     void shouldReadOrRefuseAnyBytes(Random random) throws Exception {
         ActorTestKit kit = ActorTestKit.create();
         try {
-            Serialization serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
-            for (Object message : messages(kit)) {
-                Serializer serializer = serialization.findSerializerFor(message);
-                String manifest = Serializers.manifestFor(serializer, message);
-                byte[] sample = serialization.serialize(message).get();
-                assertThat(read(serialization, sample, serializer, manifest)).hasSameClassAs(message);
-                new WrongInputs(List.of(sample), Exception.class, MOST_MEMORY)
-                        .giveTo(input -> read(serialization, input, serializer, manifest), 500, random);
+            for (WrongInputs inputs : inputs(kit)) {
+                inputs.give(500, random);
             }
         } finally {
             kit.shutdownTestKit();
         }
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
+        return inputs(ActorTestKit.create());
+    }
+
+    private static List<WrongInputs> inputs(ActorTestKit kit) {
+        Serialization serialization = SerializationExtension.get(Adapter.toClassic(kit.system()));
+        List<WrongInputs> all = new ArrayList<>();
+        for (Object message : messages(kit)) {
+            Serializer serializer = serialization.findSerializerFor(message);
+            String manifest = Serializers.manifestFor(serializer, message);
+            byte[] sample = serialization.serialize(message).get();
+            assertThat(read(serialization, sample, serializer, manifest)).hasSameClassAs(message);
+            all.add(new WrongInputs(List.of(sample), Exception.class, MOST_MEMORY, input -> read(serialization, input, serializer, manifest)));
+        }
+        return all;
     }
 
     private static Object read(Serialization serialization, byte[] bytes, Serializer by, String manifest) {

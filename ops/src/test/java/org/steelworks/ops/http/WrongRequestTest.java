@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,7 +24,7 @@ import org.steelworks.core.testkit.WrongInputs;
 
 /** Whatever comes to the server, it answers at once, and never that it failed itself. */
 @ExtendWith(SeedExtension.class)
-class WrongRequestTest {
+class WrongRequestTest implements Fuzzed {
     private static final int MOST_MILLIS = 10_000;
     private static final long MOST_MEMORY = 16L << 20;
     private static final Map<String, String> BODIES = Map.of(
@@ -40,13 +41,21 @@ class WrongRequestTest {
     @Test
     void shouldAnswerAnyBytes(Random random) throws Exception {
         try (RunningServer server = new RunningServer(folder)) {
-            URI address = URI.create(server.url());
-            new WrongInputs(samples(server), null, MOST_MEMORY)
-                    .giveTo(input -> assertThat(status(address, input)).isNotEqualTo("500"), 1_500, random);
+            inputs(server).give(1_500, random);
 
             assertThat(server.get("/healthz").statusCode()).isEqualTo(200);
             assertThat(server.get("/api/v1/jobs").statusCode()).isEqualTo(200);
         }
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
+        return List.of(inputs(new RunningServer(folder)));
+    }
+
+    private static WrongInputs inputs(RunningServer server) {
+        URI address = URI.create(server.url());
+        return new WrongInputs(samples(server), null, MOST_MEMORY, input -> assertThat(status(address, input)).isNotEqualTo("500"));
     }
 
     /** @return the three digits, or nothing where the server closed the connection without an answer */
@@ -68,11 +77,11 @@ class WrongRequestTest {
     }
 
     /** A valid request to each route. */
-    private List<byte[]> samples(RunningServer server) {
+    private static List<byte[]> samples(RunningServer server) {
         String submit = JsonNodeFactory.instance
                 .objectNode()
                 .put("recipe", RunningServer.RECIPE)
-                .put("folder", folder.toString())
+                .put("folder", server.folder.toString())
                 .put("name", "first")
                 .toString();
         List<byte[]> samples = new ArrayList<>();

@@ -1,5 +1,8 @@
 package org.steelworks.data.clean.recipe;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.List;
@@ -11,7 +14,7 @@ import org.steelworks.core.testkit.WrongInputs;
 
 /** A list of operators with any fault is refused as one. */
 @ExtendWith(SeedExtension.class)
-class WrongOperatorRecipeTest {
+class WrongOperatorRecipeTest implements Fuzzed {
     /** What 2,000 operators take, which 64 KiB can name. */
     private static final long MOST_MEMORY = 1L << 30;
 
@@ -41,9 +44,13 @@ class WrongOperatorRecipeTest {
             """;
 
     @Test
-    void shouldReadOrRefuseAnyText(Random random) throws Exception {
+    void shouldReadOrRefuseAnyText(@TempDir Path folder, Random random) throws Exception {
+        readers(folder).get(0).give(3_000, random);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
         OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
-        new WrongInputs(List.of(RECIPE.getBytes(UTF_8)), OperatorRecipeException.class, MOST_MEMORY)
-                .giveTo(input -> reader.read("recipe.yaml", new String(input, UTF_8)), 3_000, random);
+        return List.of(new WrongInputs(List.of(RECIPE.getBytes(UTF_8)), OperatorRecipeException.class, MOST_MEMORY, input -> reader.read("recipe.yaml", new String(input, UTF_8))));
     }
 }

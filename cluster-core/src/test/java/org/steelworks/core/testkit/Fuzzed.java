@@ -1,0 +1,17 @@
+package org.steelworks.core.testkit;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A test of wrong inputs whose readers are also given to the {@link Fuzzer}. */
+public interface Fuzzed {
+    /** Called in the fuzzer's process, on an instance that JUnit has not prepared; what it opens ends with that process. */
+    List<WrongInputs> readers(Path folder) throws Exception;
+
+    @Test
+    default void shouldStandUpToAFuzzer(@TempDir Path folder) throws Exception {
+        Fuzzer.run(getClass(), folder);
+    }
+}

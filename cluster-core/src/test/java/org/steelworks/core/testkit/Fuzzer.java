@@ -1,0 +1,101 @@
+package org.steelworks.core.testkit;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.code_intelligence.jazzer.Jazzer;
+import com.code_intelligence.jazzer.api.BugDetectors;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Has Jazzer search, guided by coverage, for an input that a reader is not up to, in a process with a capped heap. The first byte of
+ * an input chooses the reader. The ordinary run tries a fixed number of inputs, {@code -Dsteel.fuzz.seconds=N} goes on for so long.
+ */
+public final class Fuzzer {
+    private static final int ORDINARY_INPUTS = 2_000;
+    private static final int PATIENCE_SECONDS = 300;
+    private static final int SHOWN_CHARACTERS = 6_000;
+    private static final String GUIDES = "org.steelworks.**:com.esotericsoftware.kryo.**";
+    private static final String CORPUS = "corpus";
+    private static final String TEST = "steel.fuzz.test";
+
+    /** In the fuzzer's process. */
+    private static final List<WrongInputs> READERS = new ArrayList<>();
+
+    private Fuzzer() {}
+
+    /** Fails with what was found; the input stays in {@code target/fuzz}. */
+    static void run(Class<? extends Fuzzed> test, Path folder) throws IOException, InterruptedException {
+        int seconds = Integer.getInteger("steel.fuzz.seconds", 0);
+        Files.createDirectories(folder.resolve(CORPUS));
+        Path log = folder.resolve("fuzzer.log");
+        Process fuzzer = new ProcessBuilder(command(test, seconds))
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            boolean ended = fuzzer.waitFor(seconds + PATIENCE_SECONDS, TimeUnit.SECONDS);
+            String said = Files.readString(log, ISO_8859_1);
+            List<String> done = said.lines().filter(line -> line.contains("\tDONE ")).toList();
+            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty()) {
+                int found = said.indexOf("== Java Exception");
+                throw new AssertionError(said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
+            }
+            System.out.println(test.getSimpleName() + " " + done.get(0));
+        } finally {
+            fuzzer.destroyForcibly().waitFor();
+        }
+    }
+
+    private static List<String> command(Class<?> test, int seconds) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
+            command.add("--add-opens=java.base/" + opened + "=ALL-UNNAMED");
+        }
+        command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (seconds > 0 ? 4 : 1)));
+        command.addAll(List.of("-Djdk.attach.allowAttachSelf=true", "-D" + TEST + "=" + test.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
+        command.add("--target_class=" + Fuzzer.class.getName());
+        command.addAll(List.of("--instrumentation_includes=" + GUIDES, "--custom_hook_includes=" + GUIDES));
+        // patterns in a recipe are meant to be patterns
+        command.add("--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexInjection");
+        Path findings = Files.createDirectories(Path.of("target", "fuzz").toAbsolutePath());
+        command.add("-artifact_prefix=" + findings.resolve(test.getSimpleName() + "-"));
+        // libFuzzer takes the seed 0 for none
+        command.addAll(List.of("-seed=" + (Long.getLong("steel.seed", 0) + 1), "-max_len=65536", "-timeout=60"));
+        command.add(seconds > 0 ? "-max_total_time=" + seconds : "-runs=" + ORDINARY_INPUTS);
+        command.add(CORPUS);
+        return command;
+    }
+
+    /** Called by Jazzer before it reads its corpus. */
+    public static void fuzzerInitialize() throws Exception {
+        var unused = BugDetectors.allowNetworkConnections((host, port) -> host.equals("127.0.0.1"));
+        Constructor<?> test = Class.forName(System.getProperty(TEST)).getDeclaredConstructor();
+        test.setAccessible(true);
+        READERS.addAll(((Fuzzed) test.newInstance()).readers(Files.createDirectories(Path.of("work").toAbsolutePath())));
+        int files = 0;
+        for (int reader = 0; reader < READERS.size(); reader++) {
+            for (byte[] sample : READERS.get(reader).samples()) {
+                byte[] input = ByteBuffer.allocate(1 + sample.length).put((byte) reader).put(sample).array();
+                Files.write(Path.of(CORPUS, "sample-" + files++), input);
+            }
+        }
+    }
+
+    /** Called by Jazzer. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        if (input.length > 0) {
+            READERS.get(Byte.toUnsignedInt(input[0]) % READERS.size()).check(Arrays.copyOfRange(input, 1, input.length));
+        }
+    }
+}
