@@ -61,10 +61,12 @@ run_tests() {
     usage='usage: steel test [--goldens DIR] [arguments for Maven]
        steel test --quick [--since REV] [arguments for Maven]
        steel test --long [arguments for Maven]
+       steel test --fault N [arguments for Maven]
 Runs all tests of the project. With --goldens also those that compare with the reference files in DIR.
 --quick  takes less than 4 minutes once the project is compiled: first the tests of what differs from the last commit, or
          from REV, then of the other modules as far as the time reaches; no tests that start processes.
---long   the long forms of the tests that have one (.ci/long-tests): hours.'
+--long   the long forms of the tests that have one (.ci/long-tests): hours.
+--fault  the tests of fault N of docs/faults.md.'
     while [ $# -gt 0 ]; do
         case $1 in
             --goldens)
@@ -82,6 +84,15 @@ Runs all tests of the project. With --goldens also those that compare with the r
                 ;;
             --long)
                 mode=long
+                shift
+                ;;
+            --fault)
+                [ $# -ge 2 ] || fail "--fault needs a number of docs/faults.md" 2
+                mode=fault fault=$2
+                shift 2
+                ;;
+            --fault=*)
+                mode=fault fault=${1#--fault=}
                 shift
                 ;;
             --since)
@@ -122,6 +133,7 @@ Runs all tests of the project. With --goldens also those that compare with the r
         # many tests wait more than they compute, and most compute on one core
         all) maven_tests -Dsteel.test.forks=2 "$@" verify ;;
         long) long_tests "$@" ;;
+        fault) fault_tests "$@" ;;
         quick) quick_tests "$@" ;;
     esac
     remember_times
@@ -149,6 +161,25 @@ long_tests() {
     lengths=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { for (i = 3; i <= NF; i++) print "-D" $i }')
     # shellcheck disable=SC2086
     maven_tests -pl "$parts" -am "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false $lengths "$@" test
+}
+
+# Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.
+fault_tests() {
+    case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/faults.md" 2 ;; esac
+    # shellcheck disable=SC2016
+    found=$(cd "$home" && grep -rl '^ *@Faults(' -- */src/test/java | xargs awk -v fault="$fault" '
+        /^ *@Faults\(/ { marked = $0 ~ "[^0-9]" fault "[^0-9]" }
+        marked && /(class|void) / {
+            marked = 0
+            test = path[split(FILENAME, path, "[/.]") - 1]
+            if (test == "LabFaults") test = "FailureMatrixSystemTest"
+            else if ($1 == "void") test = test "#" substr($2, 1, index($2, "(") - 1)
+            print path[1], test
+        }')
+    [ -n "$found" ] || fail "--fault $fault: docs/faults.md has no such fault" 4
+    maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \
+        "-Dtest=$(printf '%s\n' "$found" | cut -d' ' -f2 | sort -u | paste -sd,)" -Dsurefire.failIfNoSpecifiedTests=false \
+        "-Dsteel.faults=$fault" "$@" test
 }
 
 # --- steel test --quick

@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.actor;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -131,6 +132,7 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
+    @Faults(49)
     void shouldNeverHaveTwoSavesInFlight() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
@@ -163,6 +165,7 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
+    @Faults(48)
     void shouldFailWhenTheDiskIsFullAtPublication() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         save(keeper, 10);

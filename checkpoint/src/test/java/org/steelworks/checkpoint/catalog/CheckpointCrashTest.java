@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.catalog;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,6 +31,7 @@ class CheckpointCrashTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Faults({8, 9, 14})
     void shouldFindTheOldOrTheNewCheckpointAfterACutAtAnyOperation(long seed) throws IOException {
         boolean finished = false;
         int old = 0;
@@ -63,6 +65,31 @@ class CheckpointCrashTest {
         assertThat(fresh).as("cuts that left the new one").isGreaterThan(2);
     }
 
+    @Test
+    @Faults(14)
+    void shouldNameWhatADiskOnlyClaimedToHaveAndTakeTheOneBefore() throws IOException {
+        int torn = 0;
+        for (long seed = 0; seed < 500; seed++) {
+            CrashingStore before = new CrashingStore(seed);
+            save(before, 10, 2);
+            save(before, 20, 2);
+            before.lieAboutSync();
+            save(before, 30, 2);
+
+            CrashingStore after = before.reopen();
+            CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(WANTED);
+            assertThat(recovery.checkpoint().manifest().facts().step()).as("seed %d", seed).isEqualTo(20);
+            if (after.exists("step-00000030")) {
+                torn++;
+                assertThat(recovery.reason()).contains("passed over").contains("30");
+            }
+            new CheckpointCatalog(after).clearTemporary(Long.MAX_VALUE);
+            save(after, 30, 2);
+            assertThat(newestValid(after)).isEqualTo(30);
+        }
+        assertThat(torn).as("published without its bytes").isGreaterThan(100);
+    }
+
     private static long newestValid(CrashingStore store) throws IOException {
         CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(WANTED);
         assertThat(recovery.checkpoint()).as(recovery.reason()).isNotNull();
@@ -77,6 +104,7 @@ class CheckpointCrashTest {
     }
 
     @Test
+    @Faults(48)
     void shouldKeepTheOldOneAndTryAgainWhenTheDiskIsFull() throws IOException {
         CrashingStore store = new CrashingStore(3);
         save(store, 10, 1);

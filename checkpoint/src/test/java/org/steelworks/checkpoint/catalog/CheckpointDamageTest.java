@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.catalog;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -17,8 +18,9 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** Faults 50 and 51: whatever happens to one file of the newest checkpoint, it is named and the older one is taken. */
+/** Whatever happens to one file of the newest checkpoint, it is named and the older one is taken. */
 @ExtendWith(SeedExtension.class)
+@Faults({50, 51})
 class CheckpointDamageTest {
     private static final int DAMAGES = Integer.getInteger("steel.damages", 10_000);
     private static final int SECTOR = 512;

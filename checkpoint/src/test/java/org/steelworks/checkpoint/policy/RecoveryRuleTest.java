@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.policy;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -8,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.checkpoint.policy.RecoveryRule.Candidate;
 import org.steelworks.core.generation.Fingerprint;
 
+@Faults(52)
 class RecoveryRuleTest {
     private static final Fingerprint HERE = new Fingerprint(Map.of("isa", "avx512", "threads", "1"));
     private static final RecoveryRule.Wanted WANTED = new RecoveryRule.Wanted("r", HERE, false);

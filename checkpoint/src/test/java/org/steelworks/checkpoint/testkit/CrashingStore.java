@@ -44,6 +44,7 @@ public final class CrashingStore implements Store {
     private long cutAt = Long.MAX_VALUE;
     private long limitBytes = Long.MAX_VALUE;
     private boolean dead;
+    private boolean lies;
 
     /** An empty store; {@code seed} decides what survives a power cut. */
     public CrashingStore(long seed) {
@@ -53,6 +54,11 @@ public final class CrashingStore implements Store {
     /** Fails at the k-th changing operation from now on, counted from 1. */
     public synchronized void cutPowerAt(long k) {
         cutAt = operations + k;
+    }
+
+    /** From now on forcing a file or folder succeeds and does nothing, as with a volatile write cache. */
+    public synchronized void lieAboutSync() {
+        lies = true;
     }
 
     /** Changing operations so far. */
@@ -249,8 +255,10 @@ public final class CrashingStore implements Store {
     public synchronized void syncFolder(String path) throws IOException {
         operate();
         Folder folder = folder(path);
-        folder.durable = new TreeMap<>(folder.entries);
-        folder.unforced.clear();
+        if (!lies) {
+            folder.durable = new TreeMap<>(folder.entries);
+            folder.unforced.clear();
+        }
     }
 
     @Override
@@ -346,7 +354,9 @@ public final class CrashingStore implements Store {
         public void sync() throws IOException {
             synchronized (CrashingStore.this) {
                 operate();
-                file.durable = file.content.clone();
+                if (!lies) {
+                    file.durable = file.content.clone();
+                }
             }
         }
 

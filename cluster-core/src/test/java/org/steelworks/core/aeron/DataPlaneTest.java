@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.core.aeron.Station.GENERATION;
@@ -133,6 +134,7 @@ class DataPlaneTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Faults({41, 59})
     void shouldRepairWhatTheLinkLosesRepeatsDelaysAndCorrupts(boolean udp, Random random) {
         start("force-udp = " + udp);
         LossyLink link = new LossyLink(
@@ -175,6 +177,7 @@ class DataPlaneTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Faults(45)
     void shouldReportAndBoundWhatWaitsForAReaderThatDoesNotRead(boolean udp) {
         start("force-udp = " + udp, "queued-items = 8");
         Station sender = station("a", 1, LinkFaults.NONE);
@@ -278,6 +281,7 @@ class DataPlaneTest {
     }
 
     @Test
+    @Faults(47)
     void shouldRefuseAndCountGarbage(Random random) throws Exception {
         start("force-udp = on");
         Station sender = station("a", 1, LinkFaults.NONE);

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.ManualClock;
 
 /** Fault 61 on the data plane: a clock that jumps makes neither driver nor clients take the others for dead. */
+@Faults(61)
 class DriverClockTest {
     private static final long HOUR_MS = TimeUnit.HOURS.toMillis(1);
 

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import org.steelworks.core.testkit.InterruptAfter;
 
 /** The driver lives in another process, as it does for workers. */
 @InterruptAfter(90)
+@Faults(43)
 class DriverKillSystemTest {
     @TempDir
     private Path folder;

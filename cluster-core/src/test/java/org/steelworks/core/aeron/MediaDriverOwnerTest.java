@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -73,6 +74,7 @@ class MediaDriverOwnerTest {
     }
 
     @Test
+    @Faults(44)
     void shouldSayWhatIsNeededWhenTheSpaceIsShort() {
         assertThatThrownBy(() -> start(1L << 60))
                 .isInstanceOf(MediaDriverRefused.class)

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.aeron.Aeron;
@@ -14,10 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.InterruptAfter;
 
 /**
- * Fault 46: a sender is killed between claim and commit of a frame. Nobody reads that frame, what was whole before it is read, and
+ * A sender is killed between claim and commit of a frame. Nobody reads that frame, what was whole before it is read, and
  * other senders are not held up, neither while the claim is open nor once the driver has closed it.
  */
 @InterruptAfter(120)
+@Faults(46)
 class SenderKillSystemTest {
     @TempDir
     private Path folder;

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -184,6 +185,7 @@ class SharedMemoryTest {
     }
 
     @Test
+    @Faults(44)
     void shouldGivePrivateBuffersWhereTheFolderTakesNone() throws IOException {
         SharedMemory off = new SharedMemory(false, files);
         assertThat(off.find(off.allocate(BYTES), 0, BYTES)).isNull();

@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,10 +29,11 @@ import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
 /**
- * Fault 47: frames with damage whose checksum is right all the same, as a faulty sender makes them, are dropped or taken for
+ * Frames with damage whose checksum is right all the same, as a faulty sender makes them, are dropped or taken for
  * what they say; the receiver goes on.
  */
 @ExtendWith(SeedExtension.class)
+@Faults(47)
 class WrongFrameTest implements Fuzzed {
     private static final long RUN = 3;
     private static final int BUCKET = 40;

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -154,6 +155,7 @@ class JobSchedulerActorTest {
     }
 
     @Test
+    @Faults(62)
     void shouldAnswerARepeatedSubmitWithTheSameJobAndRefuseAnotherRequestUnderTheSameKey() {
         assertThat(((Accepted) submit("k", RECIPE, null)).created()).isTrue();
 

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -38,6 +39,7 @@ import org.steelworks.core.job.JobAnswer.Refused;
 import org.steelworks.core.recipe.RecipeReader;
 
 /** A journal that fails on command, under a scheduler with a run. */
+@Faults(55)
 class JournalOutageActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final String JOURNAL = "job-scheduler";

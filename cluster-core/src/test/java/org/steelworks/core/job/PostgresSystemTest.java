@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -121,6 +122,7 @@ class PostgresSystemTest {
     }
 
     @Test
+    @Faults(55)
     void shouldKeepRunsAndAcceptedJobsWhileTheServerIsAway() throws Exception {
         try (TrialScheduler jobs = new TrialScheduler(config(server.url()), folder)) {
             assertThat(jobs.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
@@ -139,6 +141,7 @@ class PostgresSystemTest {
     }
 
     @Test
+    @Faults(30)
     void shouldLetOneOfTwoClustersActAndTellTheOtherOne() throws Exception {
         sql("CREATE DATABASE islands");
         Config config = config(server.url().replace("/postgres", "/islands"));

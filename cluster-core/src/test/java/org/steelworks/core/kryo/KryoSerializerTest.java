@@ -1,5 +1,6 @@
 package org.steelworks.core.kryo;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -35,6 +36,7 @@ import org.steelworks.core.testkit.SeedExtension;
 
 @InterruptAfter(60)
 @ExtendWith(SeedExtension.class)
+@Faults({65, 66})
 class KryoSerializerTest {
     private static final int LIMIT = 64 << 10;
     private static final int DEPTH = 24;

@@ -1,5 +1,6 @@
 package org.steelworks.core.node;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 
 /** Control nodes that start while the server of their database is stopped. */
+@Faults(55)
 class LateJournalSystemTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

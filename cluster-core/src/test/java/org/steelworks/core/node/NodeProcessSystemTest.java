@@ -1,5 +1,6 @@
 package org.steelworks.core.node;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that comes and goes as a process, beside two that stay. */
+@Faults({31, 32})
 class NodeProcessSystemTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final String GUEST = "guest";

@@ -1,5 +1,6 @@
 package org.steelworks.core.node;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -178,6 +179,7 @@ class NodeTest {
     }
 
     @Test
+    @Faults(30)
     void shouldFormOneClusterWhereTwoListThemselvesFirst() throws Exception {
         List<Integer> ports = List.of(freePort(), freePort());
         List<CompletableFuture<Node>> starts = new ArrayList<>();
@@ -226,6 +228,7 @@ class NodeTest {
     }
 
     @Test
+    @Faults(38)
     void shouldLeaveAClusterInWhichTooFewControlNodesAreLeft() throws Exception {
         Server database =
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();

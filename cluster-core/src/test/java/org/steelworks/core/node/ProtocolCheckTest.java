@@ -1,5 +1,6 @@
 package org.steelworks.core.node;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -9,6 +10,7 @@ import org.apache.pekko.cluster.Invalid;
 import org.apache.pekko.cluster.Valid;
 import org.junit.jupiter.api.Test;
 
+@Faults(34)
 class ProtocolCheckTest {
     private static final Config MEMBER = said("check-1", "4.1");
 

@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -48,6 +49,7 @@ import org.steelworks.core.testkit.SeedExtension;
  * Scheduler, journal and coordinators are the real ones. {@code -Dsteel.orders=N} plays N orders.
  */
 @ExtendWith(SeedExtension.class)
+@Faults(69)
 class JobsInRecoveryActorTest {
     private static final int ORDERS = Integer.getInteger("steel.orders", 3);
     private static final int CHANGES = 25;

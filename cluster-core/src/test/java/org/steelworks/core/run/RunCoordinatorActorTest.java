@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -363,6 +364,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    @Faults(60)
     void shouldRefuseAWorkerWithAnotherFingerprintNamingTheItem() {
         launch(2, 1);
         worker(FINGERPRINT);
@@ -429,8 +431,8 @@ class RunCoordinatorActorTest {
         assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
     }
 
-    /** Fault 58. */
     @Test
+    @Faults(58)
     void shouldGoBackWhereCopiesOfTheStateDiffer() {
         launch(2, 1);
         worker(FINGERPRINT);
@@ -616,6 +618,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    @Faults({28, 36})
     void shouldNotActForAnOlderSchedulerAndRepeatTheEndOfAFinishedRun() {
         launch(2, 5);
         worker(FINGERPRINT);
@@ -667,6 +670,7 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    @Faults(54)
     void shouldFailTheRunWhenItsBlocksCannotBeFed() {
         launch(2, 1);
         worker(FINGERPRINT);

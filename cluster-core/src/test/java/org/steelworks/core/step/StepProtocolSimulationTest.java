@@ -1,5 +1,6 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
@@ -28,8 +29,8 @@ class StepProtocolSimulationTest {
         assertThat(several).as("schedules in which one waits for another").isGreaterThan(100);
     }
 
-    /** Fault 21. */
     @Test
+    @Faults(21)
     void shouldNameTheWorkerThatTheOthersWaitForAndNobodyElse() {
         int named = 0;
         for (long seed = 0; seed < 200; seed++) {
@@ -45,8 +46,8 @@ class StepProtocolSimulationTest {
         assertThat(named).as("runs long enough for it").isGreaterThan(80);
     }
 
-    /** Fault 58. */
     @Test
+    @Faults(58)
     void shouldFindABitThatChangedByItselfAndGoBackBehindIt() {
         Long only = Long.getLong("steel.seed");
         int flips = 0;
@@ -68,6 +69,7 @@ class StepProtocolSimulationTest {
     }
 
     @Test
+    @Faults({1, 2, 3, 4, 5, 6, 7, 10, 11, 12, 13, 18, 19, 20, 25, 26, 28, 35, 37, 38, 39, 56, 57, 68, 70, 71})
     void shouldEndWithTheBitsOfAnUninterruptedRunInEverySchedule() {
         Long only = Long.getLong("steel.seed");
         long events = 0;

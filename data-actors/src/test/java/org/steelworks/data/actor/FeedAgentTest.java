@@ -1,5 +1,6 @@
 package org.steelworks.data.actor;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -301,6 +302,7 @@ class FeedAgentTest {
     }
 
     @Test
+    @Faults(54)
     void shouldReportAChangedShardAndSendNothingMore() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK, 16);

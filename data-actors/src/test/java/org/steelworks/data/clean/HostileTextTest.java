@@ -1,5 +1,6 @@
 package org.steelworks.data.clean;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -16,6 +17,7 @@ import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.document.Document;
 
 /** No text, however broken, makes an operator throw or take long. */
+@Faults(53)
 final class HostileTextTest {
     private static final String SPICES = "&;#<>\u001B[m@.:/()-_ \n\r\t\u0000\u001A\uFFFD\uD800\uDC00wWaZ0Ãâ€œÂ©ÑРвЂ";
 

@@ -1,5 +1,6 @@
 package org.steelworks.data.raw;
 
+import org.steelworks.core.testkit.Faults;
 import java.util.ArrayList;
 import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -27,8 +28,9 @@ import org.steelworks.data.encoding.Encoding;
 import org.tukaani.xz.LZMA2Options;
 import org.tukaani.xz.XZOutputStream;
 
-/** Fault 53: whatever a raw file holds, its records are read to an end or refused one by one; nothing is thrown. */
+/** Whatever a raw file holds, its records are read to an end or refused one by one; nothing is thrown. */
 @ExtendWith(SeedExtension.class)
+@Faults(53)
 class WrongRawFileTest implements Fuzzed {
     private static final int LONGEST = 1 << 16;
     /** A file of 64 KiB that unpacks to a million lines gives as many small records with their causes, one after the other. */

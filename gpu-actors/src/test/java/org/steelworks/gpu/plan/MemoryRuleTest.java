@@ -1,5 +1,6 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -7,6 +8,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.TinyModels;
 
+@Faults(23)
 class MemoryRuleTest {
     private final ParameterTable table = TinyModels.table("raw_raw");
     private final TrainSpec train = MemoryPlanTest.train(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU);

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.state;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,8 +39,8 @@ class SnapshotPinsTest {
         return first;
     }
 
-    /** Fault 49. */
     @Test
+    @Faults(49)
     void aDiskThatHangsHoldsUpAnUpdateForAMomentAndLosesItsSnapshot() throws Exception {
         CountDownLatch writing = new CountDownLatch(1);
         CountDownLatch hangs = new CountDownLatch(1);

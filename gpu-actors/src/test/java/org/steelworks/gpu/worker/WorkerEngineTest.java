@@ -1,5 +1,6 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -68,6 +69,7 @@ class WorkerEngineTest {
 
     @ParameterizedTest
     @CsvSource({"RAW, RAW, FP32", "SOFTMOE_V1, RAW, BF16_MIXED"})
+    @Faults(68)
     void shouldGiveTheSameBitsWhenMembersAreLostAndJoin(
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision) throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
@@ -87,9 +89,9 @@ class WorkerEngineTest {
         }
     }
 
-    /** Fault 58. */
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
+    @Faults(58)
     void shouldNoticeABitThatOneMemberHasOtherwise(TrainSpec.Precision precision) throws Exception {
         RunSetup setup = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
         try (LocalRun run = new LocalRun(setup, 2, 2, true, 1)) {

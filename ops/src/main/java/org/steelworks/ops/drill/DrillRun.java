@@ -19,50 +19,37 @@ public final class DrillRun {
     /** Steps between two checkpoints. */
     public static final int CHECKPOINT_EVERY = 20;
 
-    private static final int VOCABULARY = 2048;
+    private static final int WIDTH = 128;
     private static final int SEQUENCE = 64;
     private static final int BLOCKS = 4096;
     private static final long SEED = 5;
-
-    private static final ModelSpec MODEL = new ModelSpec(
-            VOCABULARY,
-            128,
-            256,
-            1,
-            2,
-            4,
-            4,
-            SEQUENCE,
-            0.02,
-            1e-6,
-            10_000,
-            false,
-            FeedForwardKind.RAW,
-            MlpKind.RAW,
-            1,
-            1,
-            -1,
-            -1);
 
     private DrillRun() {}
 
     /** Writes tokens, model and recipe; gives the recipe. */
     public static Path write(Path folder) throws IOException {
-        TokenType type = TokenType.forVocabulary(VOCABULARY);
+        return write(folder, WIDTH);
+    }
+
+    /** The same with another hidden size: a model has about 52 times its square in parameters. */
+    public static Path write(Path folder, int width) throws IOException {
+        int vocabulary = 16 * width;
+        ModelSpec model = new ModelSpec(vocabulary, width, 2 * width, 1, 2, 4, 4, SEQUENCE, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+        TokenType type = TokenType.forVocabulary(vocabulary);
         int tokens = BLOCKS * (SEQUENCE + 1);
         ByteBuffer shard =
                 ByteBuffer.allocate(ShardHeader.BYTES + tokens * type.bytes()).order(ByteOrder.LITTLE_ENDIAN);
         shard.put(new ShardHeader(type, tokens).encode());
         SplittableRandom random = new SplittableRandom(SEED);
         for (int i = 0; i < tokens; i++) {
-            type.put(shard, random.nextInt(VOCABULARY - 1));
+            type.put(shard, random.nextInt(vocabulary - 1));
         }
         Files.write(
                 Files.createDirectories(folder.resolve("shards")).resolve("drill_process0_0000000000.bin"),
                 shard.array());
         Files.writeString(
                 folder.resolve("config.json"),
-                ModelConfigReader.write(MODEL).toPrettyString() + "\n",
+                ModelConfigReader.write(model).toPrettyString() + "\n",
                 StandardCharsets.UTF_8);
         return Files.writeString(
                 folder.resolve("drill.yaml"),
@@ -81,6 +68,6 @@ public final class DrillRun {
                 checkpoint: {every_steps: %d, keep: 3}
                 cluster: {workers: {min: 1, max: 4}}
                 """
-                        .formatted(SEQUENCE, VOCABULARY - 1, CHECKPOINT_EVERY));
+                        .formatted(SEQUENCE, vocabulary - 1, CHECKPOINT_EVERY));
     }
 }

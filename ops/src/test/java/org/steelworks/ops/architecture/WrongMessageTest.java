@@ -1,5 +1,6 @@
 package org.steelworks.ops.architecture;
 
+import org.steelworks.core.testkit.Faults;
 import java.util.ArrayList;
 import java.nio.file.Path;
 import org.steelworks.core.testkit.Fuzzed;
@@ -37,10 +38,11 @@ import org.steelworks.ops.evaluation.EvalProtocol;
 import org.steelworks.ops.process.WorkerControl;
 
 /**
- * Faults 65 and 66: a message between nodes with any fault in it gives a message or an exception, which Pekko logs, and goes
+ * A message between nodes with any fault in it gives a message or an exception, which Pekko logs, and goes
  * on. An error would end the node.
  */
 @ExtendWith(SeedExtension.class)
+@Faults({65, 66})
 class WrongMessageTest implements Fuzzed {
     private static final long MOST_MEMORY = 16L << 20;
     private static final RunId RUN = new RunId("run-1");

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,6 +25,7 @@ import org.steelworks.ops.drill.StepClock;
  * The long form, {@code -Dsteel.campaign.seconds=N}, has three machines that can all have the jobs, and their database is lost, too.
  */
 @Timeout(7200)
+@Faults({15, 68})
 class CampaignSystemTest {
     private static final int SECONDS = Integer.getInteger("steel.campaign.seconds", 20);
     private static final boolean LONG = SECONDS > 20;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,6 +22,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
 
 /** Three control nodes with one database: a run outlives the one that coordinates it. */
+@Faults(25)
 class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final String WORKER = "worker";

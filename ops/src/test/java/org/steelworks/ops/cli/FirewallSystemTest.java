@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A firewall lets the control link of a machine through, and not its data plane. */
+@Faults(42)
 class FirewallSystemTest {
     @TempDir
     Path dir;

@@ -35,9 +35,7 @@ class HostsSystemTest {
 
     @BeforeEach
     void start() throws Exception {
-        Path key = dir.resolve("key");
-        run("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key.toString());
-        machine = new SshMachine(dir, dir.resolve("key.pub"));
+        machine = new SshMachine(dir, (user, shell) -> shell);
         inventory = Files.writeString(
                 dir.resolve("hosts.yaml"),
                 """
@@ -45,11 +43,11 @@ class HostsSystemTest {
                 start: cd "$dir/current" && { nohup ./steel node >/dev/null 2>&1 & echo $! >"$dir/pid"; }
                 stop: kill $(cat "$dir/pid") && rm "$dir/pid"
                 running: kill -0 $(cat "$dir/pid")
-                ssh: [-F, /dev/null, -p, %d, -i, %s, -o, StrictHostKeyChecking=no, -o, UserKnownHostsFile=/dev/null, -q]
+                ssh: %s
                 hosts:
                   node-1: {address: 127.0.0.1}
                 """
-                        .formatted(dir.resolve("there"), machine.port(), key));
+                        .formatted(dir.resolve("there"), machine.options()));
     }
 
     @AfterEach

@@ -249,7 +249,6 @@ final class LabFaults {
     void linkOfOneMegabit() throws IOException {
         int machine = follower();
         lab.slow(machine, LinkRate.of("1Mbit"));
-        run.nextStep();
         run.lasts(30);
         run.noteLongestStep();
         lab.heal(machine);

@@ -16,7 +16,10 @@ import org.steelworks.ops.lab.LabCluster;
 final class LabRun implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofMinutes(3);
 
-    private static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
+    /** Of the model. Without the JVM's second compiler a wider one spends its steps on encrypting gradients. */
+    static final int WIDTH = 32;
+
+    static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
 
     private final LabCluster lab;
     private final int controls;
@@ -83,10 +86,10 @@ final class LabRun implements AutoCloseable {
             lab.add();
         }
         for (int machine = 2; machine <= controls; machine++) {
-            DrillRun.write(lab.folder(machine).resolve("drill"));
+            DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
         }
-        Path first = DrillRun.write(lab.folder(1).resolve("drill"));
-        return controls == 1 ? first : DrillRun.write(lab.lab().own().resolve("drill"));
+        Path first = DrillRun.write(lab.folder(1).resolve("drill"), WIDTH);
+        return controls == 1 ? first : DrillRun.write(lab.lab().own().resolve("drill"), WIDTH);
     }
 
     /** Submits a recipe of the control nodes as soon as they answer; the files of its run, on each of them. */

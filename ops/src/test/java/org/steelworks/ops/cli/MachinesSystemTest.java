@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.LabControl;
 import java.util.concurrent.CompletableFuture;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.lab.LabCluster;
 
 /** Machines that share nothing but a network train one model, whichever of them is lost. */
+@Faults({14, 35})
 class MachinesSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.steelworks.ops.wiring.LocalNode;
 
 /** Checkpoints cannot be written from some step on: a file lies where their folder was. */
 @Timeout(300)
+@Faults(48)
 class RefusingDiskSystemTest {
     private static final int STEPS = 150;
 

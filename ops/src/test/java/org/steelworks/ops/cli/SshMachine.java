@@ -1,5 +1,7 @@
 package org.steelworks.ops.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.function.BiFunction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,21 +13,30 @@ import org.apache.sshd.server.shell.ProcessShellFactory;
 /** An ssh server on loopback that lets one key in and runs commands as this user. */
 final class SshMachine implements AutoCloseable {
     private final SshServer server;
+    private final Path key;
 
-    SshMachine(Path folder, Path publicKey) throws IOException {
+    /** @param where makes of a user's name and a shell the command that runs it */
+    SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where) throws IOException, InterruptedException {
+        key = folder.resolve("key");
+        Process keygen = new ProcessBuilder("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key.toString()).start();
+        assertThat(keygen.waitFor()).isZero();
         server = SshServer.setUpDefaultServer();
         server.setHost("127.0.0.1");
         server.setPort(0);
         server.setKeyPairProvider(new SimpleGeneratorHostKeyProvider(folder.resolve("host-key")));
-        server.setPublickeyAuthenticator(new AuthorizedKeysAuthenticator(publicKey));
+        server.setPublickeyAuthenticator(new AuthorizedKeysAuthenticator(folder.resolve("key.pub")));
         // as sshd does
-        server.setCommandFactory((channel, command) ->
-                new ProcessShellFactory(command, List.of("sh", "-c", command)).createShell(channel));
+        server.setCommandFactory((channel, command) -> {
+            ProcessBuilder shell = where.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
+            return new ProcessShellFactory(command, shell.command()).createShell(channel);
+        });
         server.start();
     }
 
-    int port() {
-        return server.getPort();
+    /** Of a client, as a list in YAML. */
+    String options() {
+        return "[-F, /dev/null, -p, %d, -i, %s, -o, StrictHostKeyChecking=no, -o, UserKnownHostsFile=/dev/null, -q]"
+                .formatted(server.getPort(), key);
     }
 
     @Override

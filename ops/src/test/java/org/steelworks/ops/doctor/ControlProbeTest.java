@@ -1,5 +1,6 @@
 package org.steelworks.ops.doctor;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
@@ -27,6 +28,7 @@ import org.steelworks.ops.join.JoinKeys;
 
 /** Against servers on loopback. */
 @Timeout(60)
+@Faults(63)
 class ControlProbeTest {
     private static final String LOOPBACK = "127.0.0.1";
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.core.testkit.Faults;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** Fault 64: a request whose body does not end is refused, and others are answered meanwhile. */
+/** A request whose body does not end is refused, and others are answered meanwhile. */
 @InterruptAfter(60)
+@Faults(64)
 class SlowRequestTest {
     private static final int PATIENCE_MILLIS = 40_000;
 

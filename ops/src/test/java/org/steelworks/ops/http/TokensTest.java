@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,6 +67,7 @@ class TokensTest {
     }
 
     @Test
+    @Faults(61)
     void shouldKnowATokenAgainOnceAClockThatJumpedIsPutRight() throws Exception {
         Tokens.Made bob = open(0).make(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
 

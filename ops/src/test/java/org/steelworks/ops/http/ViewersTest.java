@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.core.testkit.Faults;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -27,10 +28,11 @@ import org.steelworks.ops.status.RunEvent;
 import org.steelworks.ops.status.StatusBoard;
 
 /**
- * Fault 67: many viewers, of whom one in ten never reads. Who follows every change and does not read is dropped, whoever reads
+ * Many viewers, of whom one in ten never reads. Who follows every change and does not read is dropped, whoever reads
  * hears of the last change, and the server answers. {@code -Dsteel.viewers=N} opens N connections.
  */
 @InterruptAfter(300)
+@Faults(67)
 class ViewersTest {
     private static final int VIEWERS = Integer.getInteger("steel.viewers", 200);
     /** Changes that a stream keeps for a reader, and what the two kernels' buffers take. */

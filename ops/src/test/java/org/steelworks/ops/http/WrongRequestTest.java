@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -24,6 +25,7 @@ import org.steelworks.core.testkit.WrongInputs;
 
 /** Whatever comes to the server, it answers at once, and never that it failed itself. */
 @ExtendWith(SeedExtension.class)
+@Faults(64)
 class WrongRequestTest implements Fuzzed {
     private static final int MOST_MILLIS = 10_000;
     private static final long MOST_MEMORY = 16L << 20;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.lab;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,6 +24,7 @@ import org.steelworks.ops.join.JoinBundle;
  * Three control nodes whose network fails: afterwards they are one cluster again, by themselves. Needs root. The long form is
  * {@code -Dsteel.flaps=30}.
  */
+@Faults({38, 39})
 class SplitSystemTest {
     private static final int FLAPS = Integer.getInteger("steel.flaps", 1);
     private static final boolean LONG = FLAPS > 1;

@@ -1,10 +1,12 @@
 package org.steelworks.ops.process;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
 
+@Faults(23)
 class MemoryKillsTest {
     private static final RunId RUN = new RunId("pretrain-0001");
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.process;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.ops.cli.SteelMain;
 import org.steelworks.ops.wiring.WorkerMain;
 
+@Faults(24)
 class ProcessLimitsTest {
     private static final String LIMITS =
             """

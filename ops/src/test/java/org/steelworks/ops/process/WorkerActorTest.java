@@ -1,5 +1,6 @@
 package org.steelworks.ops.process;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -367,6 +368,7 @@ class WorkerActorTest {
     }
 
     @Test
+    @Faults(22)
     void shouldStartAProcessAgainWhoseHeapIsFull() {
         supervise("-Dfill=1");
 
@@ -375,6 +377,7 @@ class WorkerActorTest {
     }
 
     @Test
+    @Faults(16)
     void shouldKeepTheReportOfANativeCrashAndSayWhereItIs() throws Exception {
         supervise();
         SlotStatus first = awaitStart(0);

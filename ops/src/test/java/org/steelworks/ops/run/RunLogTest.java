@@ -1,5 +1,6 @@
 package org.steelworks.ops.run;
 
+import org.steelworks.core.testkit.Faults;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Files;
@@ -56,6 +57,7 @@ class RunLogTest {
     }
 
     @Test
+    @Faults(61)
     void aClockThatWasPutBackSilencesNoSteps() throws Exception {
         ManualClock now = new ManualClock(TimeUnit.DAYS.toNanos(20_000));
         RunLog log = new RunLog(dir, new Clock() {

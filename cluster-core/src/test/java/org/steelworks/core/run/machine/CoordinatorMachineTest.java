@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -124,6 +125,7 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    @Faults(17)
     void shouldFailTheRunWhenWorkersKeepCrashingAtTheSameStep() {
         run(member(0, 1), member(1, 1));
         for (int life = 2; life <= 3; life++) {
@@ -257,6 +259,7 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    @Faults({18, 28})
     void shouldLeaveOutWhoDoesNotAnswerStopButNotWhenItWasItselfHeldUp() {
         run(member(0, 1), member(1, 1));
         machine.onTick(nowNs);
@@ -280,6 +283,7 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    @Faults(18)
     void shouldFindOutWhenAllWorkersHang() {
         run(member(0, 1), member(1, 1));
         machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);

@@ -1,0 +1,139 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigRenderOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.drill.DrillRun;
+import org.steelworks.ops.join.Authority;
+import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.lab.Lab;
+
+/**
+ * Two machines of a lab are upgraded over ssh, one after the other, while a run trains on them. They begin with this build, or with
+ * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first.
+ */
+@Faults({33, 34})
+@Timeout(1800)
+class UpgradeSystemTest {
+    private static final String FROM = System.getProperty("steel.upgrade.from", "");
+    private static final String INVENTORY =
+            """
+            directory: %s
+            start: cd "$dir" && { setsid current/steel node --config node.json </dev/null >>node.log 2>&1 & echo $! >pid; }
+            stop: kill $(cat "$dir/pid") && while eval "$running"; do sleep 0.1; done
+            running: grep -qs . /proc/$(cat "$dir/pid")/cmdline && test -s "$dir/pid"
+            ssh: %s
+            hosts:
+              machine-2: {address: 2@127.0.0.1}
+              machine-1: {address: 1@127.0.0.1}
+            """;
+
+    @TempDir
+    private Path dir;
+
+    @Test
+    void shouldGoOnToTheBitsOfACalmRun() throws Exception {
+        List<String> today = SteelProcess.builder(LabRun.SMALL, List.of()).command();
+        List<String> before = FROM.isEmpty() ? today : built(FROM);
+        release(dir.resolve("steelworks-new"), today);
+        shell("tar czf steelworks-new.tar.gz steelworks-new");
+        try (Lab lab = new Lab(dir.resolve("machines"));
+                SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.on(Integer.parseInt(user), shell))) {
+            Authority authority = Authority.create(dir.resolve("certificates"));
+            install(lab, authority, before, "control", "data", "gpu");
+            install(lab, authority, before, "gpu");
+            Path inventory = Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.own(), ssh.options()));
+            hosts("start", inventory);
+            Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.WIDTH);
+            TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run"));
+            WatchedRun run = new WatchedRun(List.of(trained));
+            Path log = lab.folder(1).resolve("node.log");
+            run.until("it serves", () -> Files.exists(log) && Files.readString(log).contains("Token"));
+            String both = "cluster.workers.min=2";
+            run.until("it takes the job", () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", both));
+            run.calmWith(2);
+
+            run.mark();
+            assertThat(hosts("upgrade", inventory, "--archive", dir.resolve("steelworks-new.tar.gz")))
+                    .contains("machine-1: runs steelworks-new", "machine-2: runs steelworks-new");
+            run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
+            run.calmWith(2);
+
+            assertThat(steel(lab, "stop", "pretrain-0001")).isTrue();
+            run.until("it ends", trained::stopped);
+            int steps = (int) trained.steps();
+            trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+        }
+    }
+
+    private List<String> built(String revision) throws Exception {
+        shell(
+                "mkdir old && git -C \"$1\" archive \"$2\" | tar x -C old && old/steel version",
+                System.getProperty("steel.home"),
+                revision);
+        return List.of(dir.resolve("old/steel").toString());
+    }
+
+    /** A folder whose {@code steel} is that command. */
+    private static void release(Path folder, List<String> command) throws IOException {
+        String words = command.stream()
+                .map(word -> "'" + word.replace("'", "'\\''") + "'")
+                .collect(Collectors.joining(" "));
+        Path steel = Files.createDirectories(folder).resolve("steel");
+        Files.writeString(steel, "#!/bin/sh\nexport XDG_CONFIG_HOME=\"$PWD\"\nexec " + words + " \"$@\"\n");
+        assertThat(steel.toFile().setExecutable(true)).isTrue();
+    }
+
+    /** A machine with a release, and those settings that every release with several machines knows. */
+    private static void install(Lab lab, Authority authority, List<String> command, String... roles) throws IOException {
+        int machine = lab.add();
+        Path folder = lab.folder(machine);
+        release(folder.resolve("steelworks-old"), command);
+        Files.createSymbolicLink(folder.resolve("current"), Path.of("steelworks-old"));
+        List<String> seeds = List.of(lab.address(1) + ":7701");
+        Path settings = JoinBundle.issue(authority, "machine-" + machine, lab.address(machine), 7701, 0, List.of(roles), seeds, null)
+                .unpack(folder, 1);
+        Files.writeString(
+                folder.resolve("node.json"),
+                ConfigFactory.parseFile(settings.toFile())
+                        .withoutPath("steel.node.data-port")
+                        .withoutPath("steel.aeron")
+                        .root()
+                        .render(ConfigRenderOptions.concise()));
+    }
+
+    private static String hosts(Object... arguments) {
+        CliRun hosts = CliRun.of(Stream.concat(Stream.of("hosts"), Stream.of(arguments)).toArray());
+        assertThat(hosts.exitCode()).as(hosts.out() + hosts.err()).isZero();
+        return hosts.out();
+    }
+
+    /** On the first machine, with the release that it has. */
+    private boolean steel(Lab lab, Object... arguments) throws Exception {
+        ProcessBuilder steel = new ProcessBuilder("current/steel");
+        Stream.of(arguments).map(String::valueOf).forEach(steel.command()::add);
+        steel.command().addAll(List.of("--token-file", "state/token"));
+        return succeeds(lab.on(1, steel));
+    }
+
+    private void shell(String script, String... arguments) throws Exception {
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", script, "sh").directory(dir.toFile());
+        shell.command().addAll(List.of(arguments));
+        assertThat(succeeds(shell)).as(Files.readString(dir.resolve("said"))).isTrue();
+    }
+
+    private boolean succeeds(ProcessBuilder command) throws Exception {
+        return command.redirectErrorStream(true).redirectOutput(dir.resolve("said").toFile()).start().waitFor() == 0;
+    }
+}
