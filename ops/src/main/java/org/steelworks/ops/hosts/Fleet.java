@@ -37,6 +37,8 @@ public final class Fleet {
             if [ -e "$release" ]; then release=$release-$(printf %.8s "$sum"); fi
             [ -e "$release" ] || mv "$unpacked/$folder" "$release"
             rm -rf "$archive" "$unpacked"
+            # its first command takes long: that is neither time without a node, nor time that the new one has stayed up
+            "$release/steel" version </dev/null || { echo "$release does not run there, nothing was changed: try its steel version"; exit 1; }
             before=$(readlink current || true)
             if ( eval "$running" ) >/dev/null 2>&1; then ( eval "$stop" ); fi
             ln -sfn "$release" current

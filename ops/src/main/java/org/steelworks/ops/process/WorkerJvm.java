@@ -1,5 +1,6 @@
 package org.steelworks.ops.process;
 
+import java.nio.file.Files;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Path;
@@ -10,6 +11,9 @@ import java.util.Map;
 
 /** The JVM of a process that computes: its flags and its environment. */
 public final class WorkerJvm {
+    /** Property with the archive of classes that the launcher made for this class path. */
+    public static final String CLASSES = "steel.classes";
+
     private static final int YOUNG_MB = 16;
 
     private WorkerJvm() {}
@@ -32,13 +36,21 @@ public final class WorkerJvm {
         arguments.add("-Xmn" + YOUNG_MB + "m");
         arguments.add("-XX:MaxDirectMemorySize=" + directMb + "m");
         arguments.add("-XX:+UseSerialGC");
-        arguments.add("-Xshare:auto");
+        arguments.addAll(sharedClasses());
         arguments.add("-Djava.net.preferIPv4Stack=true");
         arguments.addAll(jvmFlags);
         arguments.add("-cp");
         arguments.add(System.getProperty("java.class.path"));
         arguments.add(mainClass);
         return arguments;
+    }
+
+    /** Flags that start a JVM from that archive, and without a word where it is gone or does not fit. */
+    public static List<String> sharedClasses() {
+        String archive = System.getProperty(CLASSES, "");
+        return archive.isEmpty() || !Files.isReadable(Path.of(archive))
+                ? List.of()
+                : List.of("-Xshare:auto", "-XX:SharedArchiveFile=" + archive, "-Xlog:cds*=off", "-D" + CLASSES + "=" + archive);
     }
 
     /** Memory of the machine, which its workers share: a JVM only needs a bound that no real run reaches. */

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.process.WorkerJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
@@ -36,6 +37,7 @@ final class SteelProcess {
         for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
             command.addAll(List.of("--add-opens", "java.base/" + opened + "=ALL-UNNAMED"));
         }
+        command.addAll(WorkerJvm.sharedClasses());
         command.addAll(flags);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), SteelMain.class.getName()));
         arguments.forEach(argument -> command.add(String.valueOf(argument)));

@@ -1,0 +1,98 @@
+package org.steelworks.ops.cli;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.spi.ToolProvider;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.ops.process.WorkerJvm;
+import org.steelworks.ops.wiring.Rehearsal;
+
+/**
+ * Has the processes of system tests start from an archive of classes, as the launcher's do. The JVM archives classes of jars alone, so
+ * while such a test runs the class path for other processes has jars in place of folders.
+ */
+public final class ClassArchive implements TestExecutionListener {
+    private static final String CLASS_PATH = "java.class.path";
+    private static final String OWN = System.getProperty(CLASS_PATH);
+
+    /** Made once in a process, for its first system test. */
+    private static final class Made {
+        private static final Made ONCE = new Made();
+
+        private final String classPath;
+        private final Path archive;
+
+        private Made() {
+            try {
+                Path folder = Files.createTempDirectory("steel-classes");
+                Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(folder)));
+                classPath = packed(folder);
+                archive = folder.resolve("node.jsa");
+                List<String> flags = List.of("-XX:ArchiveClassesAtExit=" + archive, "-Xlog:disable");
+                List<String> command = WorkerJvm.command(512, 1024, flags, Rehearsal.class.getName());
+                command.set(command.indexOf("-cp") + 1, classPath);
+                command.add(folder.resolve("node").toString());
+                Path log = folder.resolve("log");
+                Process rehearsal = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+                if (rehearsal.waitFor() != 0) {
+                    throw new IOException(Files.readString(log));
+                }
+            } catch (IOException | InterruptedException e) {
+                throw new IllegalStateException("no archive of classes: processes start without", e);
+            }
+        }
+    }
+
+    @Override
+    public void executionStarted(TestIdentifier test) {
+        if (startsProcesses(test)) {
+            System.setProperty(CLASS_PATH, Made.ONCE.classPath);
+            System.setProperty(WorkerJvm.CLASSES, Made.ONCE.archive.toString());
+        }
+    }
+
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        if (startsProcesses(test)) {
+            System.setProperty(CLASS_PATH, OWN);
+            System.clearProperty(WorkerJvm.CLASSES);
+        }
+    }
+
+    private static boolean startsProcesses(TestIdentifier test) {
+        return test.getSource().orElse(null) instanceof ClassSource source
+                && source.getClassName().endsWith("SystemTest");
+    }
+
+    private static String packed(Path folder) throws IOException {
+        List<String> entries = new ArrayList<>();
+        for (String entry : OWN.split(File.pathSeparator)) {
+            if (!Files.isDirectory(Path.of(entry))) {
+                entries.add(entry);
+                continue;
+            }
+            String jar = folder.resolve(entries.size() + ".jar").toString();
+            if (ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, "c0f", jar, "-C", entry, ".") != 0) {
+                throw new IOException(entry + " cannot be packed");
+            }
+            entries.add(jar);
+        }
+        return String.join(File.pathSeparator, entries);
+    }
+
+    private static void delete(Path folder) {
+        try {
+            new DirectoryStore(folder.getParent()).delete(folder.getFileName().toString());
+        } catch (IOException e) {
+            System.err.println(folder + " stays: " + e);
+        }
+    }
+}
