@@ -47,18 +47,31 @@ final class JobChanges {
     private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, long now) {
         SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
         if (outcome == null) {
-            Recipe recipe =
-                    recipes.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
-            outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
+            outcome = SubmitRule.withRecipe(table, submit, recipe(submit), settings, table.fence(), now);
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
-            return new ChangeRule.Refuse(refused.answer());
+            JobTable.Submission earlier = table.submission(submit.clientKey());
+            return earlier != null && repeats(table.find(earlier.job()), submit)
+                    ? new ChangeRule.Same(table.find(earlier.job()), null)
+                    : new ChangeRule.Refuse(refused.answer());
         }
         if (outcome instanceof SubmitRule.Repeated repeated) {
             return new ChangeRule.Same(table.find(repeated.job()), null);
         }
         JobEvent.Submitted event = ((SubmitRule.New) outcome).event();
         return new ChangeRule.Change(Job.of(event, 0), event, null);
+    }
+
+    private Recipe recipe(JobScheduler.Submit submit) {
+        return recipes.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
+    }
+
+    private boolean repeats(Job job, JobScheduler.Submit submit) {
+        try {
+            return SubmitRule.repeats(job, submit, recipe(submit), settings);
+        } catch (RecipeException notThatOfAJob) {
+            return false;
+        }
     }
 
     private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, long now) {

@@ -57,6 +57,22 @@ final class SubmitRule {
         return null;
     }
 
+    /**
+     * Whether a submit asks for just that job. Its digest differs nevertheless where it came through another control node, for the
+     * folder that relative paths would count from is that node's.
+     */
+    static boolean repeats(Job job, JobScheduler.Submit submit, Recipe recipe, JobSettings settings) {
+        String dir = submit.dir() == null ? settings.dir().resolve(job.id().value()).normalize().toString() : submit.dir();
+        return job.recipe().equals(recipe.resolvedYaml())
+                && job.dir().equals(dir)
+                && job.name().equals(name(submit, job.id()))
+                && job.priority() == submit.priority();
+    }
+
+    private static String name(JobScheduler.Submit submit, JobId id) {
+        return submit.name() == null || submit.name().isBlank() ? id.value() : submit.name();
+    }
+
     /** Decides once the recipe is known to be good. */
     static Outcome withRecipe(
             JobTable table, JobScheduler.Submit submit, Recipe recipe, JobSettings settings, long fence, long nowMs) {
@@ -91,7 +107,7 @@ final class SubmitRule {
                 id.value(),
                 submit.clientKey(),
                 digest(submit),
-                submit.name() == null || submit.name().isBlank() ? id.value() : submit.name(),
+                name(submit, id),
                 kind.key(),
                 recipe.resolvedYaml(),
                 folder,

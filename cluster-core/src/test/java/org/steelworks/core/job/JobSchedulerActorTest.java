@@ -168,6 +168,25 @@ class JobSchedulerActorTest {
     }
 
     @Test
+    @Faults(62)
+    void shouldKnowASubmitAgainThatComesThroughAnotherControlNode() {
+        String absolute = RECIPE.replace("config: ", "config: " + folder + "/").replace("path: ", "path: " + folder + "/");
+        submit("k", absolute, null);
+
+        assertThat(((Accepted) submitElsewhere(absolute, "my run")).job().id()).isEqualTo(FIRST);
+        assertThat(((Refused) submitElsewhere(absolute, "another name")).cause()).isEqualTo(Cause.KEY_REUSED);
+        assertThat(((Refused) submitElsewhere(RECIPE, "my run")).cause())
+                .as("relative paths name other files there")
+                .isEqualTo(Cause.KEY_REUSED);
+    }
+
+    private JobAnswer submitElsewhere(String recipe, String name) {
+        scheduler.tell(new JobScheduler.Submit(
+                "k", recipe, "recipe.yaml", folder.resolve("node-2").toString(), null, name, 0, null, answers.getRef()));
+        return answers.receiveMessage(DEADLINE);
+    }
+
+    @Test
     void shouldRefuseABadRecipeNamingLineAndKey() {
         Refused refused = (Refused) submit(null, RECIPE.replace("micro_batch", "micro_bach"), null);
 
