@@ -53,7 +53,7 @@ public final class ApiRoutes {
             RecipeCheck check) {
         this.state = state;
         this.meters = meters;
-        JobClient jobs = new JobClient(scheduler, system);
+        JobClient jobs = new JobClient(scheduler, system, state);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         endpoints.addAll(new JobRoutes(jobs, new SubmitRoute(jobs, nodeDir, check, blocking), blocking).endpoints());
         endpoints.addAll(new DataRoutes(jobs).endpoints());

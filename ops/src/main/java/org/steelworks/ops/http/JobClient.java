@@ -1,5 +1,9 @@
 package org.steelworks.ops.http;
 
+import org.steelworks.ops.status.ClusterStateSource;
+import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.List;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -14,14 +18,17 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 
-/** Asks the job scheduler, wherever it is; refusals become problems. */
+/** Asks the job scheduler, wherever it is; refusals become problems. While it is silent, jobs are read as this node last heard of them. */
 final class JobClient {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final long LAST_KNOWN_AFTER_S = 3;
 
     private final ActorRef<JobScheduler.Command> scheduler;
     private final ActorSystem<?> system;
+    private final ClusterStateSource state;
 
-    JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system) {
+    JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
+        this.state = state;
         this.scheduler = scheduler;
         this.system = system;
     }
@@ -57,7 +64,36 @@ final class JobClient {
     }
 
     CompletionStage<JobView> job(JobId id) {
-        return ask(replyTo -> new JobScheduler.Get(id, replyTo)).thenApply(answer -> ((JobAnswer.Found) answer).job());
+        return orLastKnown(
+                ask(replyTo -> new JobScheduler.Get(id, replyTo)).thenApply(answer -> ((JobAnswer.Found) answer).job()),
+                known -> known.stream().filter(job -> job.id().equals(id)).findFirst());
+    }
+
+    /** @param after null for the first page */
+    CompletionStage<JobAnswer.Listed> page(JobId after, int limit) {
+        return orLastKnown(
+                ask(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo)).thenApply(JobAnswer.Listed.class::cast),
+                known -> page(known, after, limit));
+    }
+
+    /** Empty where this node cannot tell: one that has heard of no job may just have started. */
+    private static Optional<JobAnswer.Listed> page(List<JobView> known, JobId after, int limit) {
+        int from = after == null ? 0 : known.stream().map(JobView::id).toList().indexOf(after) + 1;
+        if (known.isEmpty() || (after != null && from == 0)) {
+            return Optional.empty();
+        }
+        int to = Math.min(known.size(), from + limit);
+        return Optional.of(new JobAnswer.Listed(known.subList(from, to), to == known.size() ? null : known.get(to - 1).id().value()));
+    }
+
+    private <T> CompletionStage<T> orLastKnown(CompletionStage<T> asked, Function<List<JobView>, Optional<T>> read) {
+        return asked.toCompletableFuture()
+                .thenApply(Optional::of)
+                .completeOnTimeout(Optional.empty(), LAST_KNOWN_AFTER_S, TimeUnit.SECONDS)
+                .thenCompose(answer -> answer.isPresent()
+                        ? CompletableFuture.completedFuture(answer)
+                        : state.snapshot().thenApply(known -> read.apply(known.jobs())))
+                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : asked);
     }
 
     /**

@@ -53,7 +53,7 @@ final class JobList {
                         ? CompletableFuture.completedFuture(true)
                         : jobs.job(behind).handle((job, failure) -> failure == null);
         return plain.thenCompose(ask -> ask
-                ? page(behind, limit).thenApply(page -> answer(page.jobs(), page.next(), same))
+                ? jobs.page(behind, limit).thenApply(page -> answer(page.jobs(), page.next(), same))
                 : all(null, new ArrayList<>()).thenApply(all -> chosen(all, behind, newest, states, limit, same)));
     }
 
@@ -97,13 +97,8 @@ final class JobList {
         return states;
     }
 
-    private CompletionStage<JobAnswer.Listed> page(JobId after, int limit) {
-        return jobs.ask(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo))
-                .thenApply(JobAnswer.Listed.class::cast);
-    }
-
     private CompletionStage<List<JobView>> all(JobId after, List<JobView> before) {
-        return page(after, MOST).thenCompose(page -> {
+        return jobs.page(after, MOST).thenCompose(page -> {
             before.addAll(page.jobs());
             return page.next() == null
                     ? CompletableFuture.completedFuture(before)

@@ -1,5 +1,7 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
+import org.awaitility.Awaitility;
 import java.util.ArrayList;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -107,6 +109,17 @@ class ClusterCommandsTest {
             assertThat(change.get().exitCode()).isEqualTo(CommandFailure.UNREACHABLE);
             assertThat(steel("token", "ls").out()).doesNotContain("twice");
         }
+    }
+
+    @Test
+    @Faults(25)
+    void shouldShowJobsAsLastKnownWhileNoSchedulerAnswers() {
+        String job = steel("submit", recipe).out().strip();
+        Awaitility.await().until(() -> steel("status").out().contains(job));
+        server.loseScheduler();
+
+        assertThat(steel("jobs").out()).contains(job);
+        assertThat(steel("job", job).out()).contains("queued");
     }
 
     @Test

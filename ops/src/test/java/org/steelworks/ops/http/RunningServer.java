@@ -167,6 +167,11 @@ public final class RunningServer implements AutoCloseable {
         return ((JobAnswer.Found) answer).job();
     }
 
+    /** As when its machine is lost. */
+    public void loseScheduler() {
+        kit.stop(scheduler, Duration.ofSeconds(20));
+    }
+
     public RunRequest nextRun() throws InterruptedException {
         return Optional.ofNullable(runs.poll(20, TimeUnit.SECONDS)).orElseThrow();
     }
