@@ -1,5 +1,6 @@
 package org.steelworks.data.actor;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -18,7 +19,7 @@ import org.steelworks.data.shard.ShardCopies;
 /**
  * Feeds runs from one node: has a {@link ShardSupervisor} for each run that it was asked to {@link Feed}, for one asker at
  * a time. The newest asker is the run's coordinator, unless its fencing number is older; the supervisor of another one is
- * ended first, as is that of an asker that is gone. {@link Feed} may be repeated.
+ * ended first. That of an asker that is gone ends too, after a while where a successor may come. {@link Feed} may be repeated.
  */
 public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     /** Under which hosts of nodes with the role {@code data} are registered. */
@@ -26,6 +27,9 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
     /** Far more runs than train at once. */
     static final int MOST_RUNS = 64;
+
+    /** Workers train on while another control node takes their run over, and need blocks for that. */
+    private static final Duration SUCCESSOR_WITHIN = Duration.ofMinutes(1);
 
     /** To a host. */
     public sealed interface Command permits Feed, Over, AskerGone {}
@@ -50,6 +54,8 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         private Feed next;
 
         private boolean ending;
+        /** Whether its asker is gone. */
+        private boolean orphan;
 
         Held(ActorRef<ShardSupervisor.Command> supervisor, Feed feed) {
             this.supervisor = supervisor;
@@ -108,7 +114,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
             begin(feed);
         } else if (present.asker.equals(feed.replyTo()) && !present.ending) {
             present.supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
-        } else if (feed.fence() < present.fence) {
+        } else if (feed.fence() < present.fence && (!present.orphan || present.next != null)) {
             refuse(feed, "a newer coordinator has the run fed");
         } else {
             present.fence = feed.fence();
@@ -124,8 +130,8 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
     private void begin(Feed feed) {
         RunId run = feed.request().run();
-        if (held.size() >= MOST_RUNS) {
-            refuse(feed, "it feeds " + held.size() + " runs already, as many as it may");
+        if (held.values().stream().filter(one -> !one.orphan).count() >= MOST_RUNS) {
+            refuse(feed, "it feeds " + MOST_RUNS + " runs already, as many as it may");
             return;
         }
         ActorRef<ShardSupervisor.Command> supervisor =
@@ -151,7 +157,13 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
 
     private Behavior<Command> onAskerGone(AskerGone gone) {
         Held present = held.get(gone.run());
-        if (present != null && present.asker.equals(gone.asker())) {
+        if (present == null || !present.asker.equals(gone.asker())) {
+            return this;
+        }
+        if (!present.orphan && gone.asker().path().address().hasGlobalScope()) {
+            present.orphan = true;
+            getContext().scheduleOnce(SUCCESSOR_WITHIN, getContext().getSelf(), gone);
+        } else {
             present.end("its coordinator is gone");
         }
         return this;

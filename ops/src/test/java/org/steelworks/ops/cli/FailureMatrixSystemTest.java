@@ -23,7 +23,7 @@ import org.steelworks.core.testkit.Faults;
  */
 class FailureMatrixSystemTest {
     private static final List<String> CHOSEN =
-            List.of(System.getProperty("steel.faults", "12").split(","));
+            List.of(System.getProperty("steel.faults", "25").split(","));
 
     @TempDir
     private Path dir;

@@ -132,13 +132,15 @@ final class LabFaults {
         int leader = lab.leader();
         succeeds("drain", "machine-" + leader);
         run.calmWith(2);
+        boolean feeds = run.isFedBy("machine-" + leader);
         run.mark();
         lab.kill(leader);
         run.time("status", () -> commands.steel("status").exitCode() == 0);
         run.time("job", () -> commands.steel("job", job).exitCode() == 0);
         run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
         run.calmWith(2);
-        run.noteLongestStep();
+        // a successor begins 7 s after the cluster gave the node up: a feed that ends with the node leaves a gap of that length
+        assertThat(run.noteLongestStep()).isLessThan(feeds ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);
         succeeds("drain", "machine-" + leader, "--undo");

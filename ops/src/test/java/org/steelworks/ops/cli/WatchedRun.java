@@ -52,6 +52,12 @@ final class WatchedRun {
         return all.substring(Math.min(all.length(), eventsBefore));
     }
 
+    /** Whether that node sends the run's blocks now. */
+    boolean isFedBy(String node) throws IOException {
+        String all = allEvents();
+        return all.lastIndexOf("blocks come from " + node) == all.lastIndexOf("blocks come from ");
+    }
+
     private String allEvents() throws IOException {
         String longest = "";
         for (TrainedRun copy : copies) {
@@ -107,14 +113,12 @@ final class WatchedRun {
     }
 
     /** The longest step since the mark as the workers timed it: they may train on while nothing is recorded. */
-    void noteLongestStep() {
+    double noteLongestStep() {
         List<StepClock.Seen> since =
                 clock.steps().stream().filter(step -> step.atSeconds() > faultAt).toList();
-        note(
-                "%d steps in %.1f s, the longest %.2f s",
-                since.size(),
-                now() - faultAt,
-                since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN));
+        double longest = since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN);
+        note("%d steps in %.1f s, the longest %.2f s", since.size(), now() - faultAt, longest);
+        return longest;
     }
 
     @SuppressWarnings("AnnotateFormatMethod")
