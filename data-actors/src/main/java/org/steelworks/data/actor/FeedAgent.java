@@ -39,7 +39,8 @@ public final class FeedAgent implements AutoCloseable {
     /**
      * Opens the data plane on this thread, then starts the agent's.
      *
-     * @param open makes the data plane that gives what it receives to the sink
+     * @param open makes the data plane that gives what it receives to the sink; called again where that is lost, for one at
+     *     the same endpoint
      * @param idle of the agent's thread
      * @throws org.steelworks.core.aeron.DataPlaneLost when no media driver answers
      */

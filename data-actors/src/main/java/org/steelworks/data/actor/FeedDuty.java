@@ -1,5 +1,6 @@
 package org.steelworks.data.actor;
 
+import java.util.concurrent.locks.LockSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,20 +25,27 @@ import org.steelworks.data.shard.BlockSource;
 
 /**
  * What the thread of a {@link FeedAgent} does: takes commands and requests, reads shards, sends blocks. A run whose shard
- * cannot be read is left at once; whatever else goes wrong ends the agent and all its runs.
+ * cannot be read is left at once. A data plane that is lost, as when this process stood still for long, is opened again;
+ * whatever else goes wrong ends the agent and all its runs.
  */
 final class FeedDuty implements Agent, ChunkSink {
     private static final Logger LOG = LoggerFactory.getLogger(FeedDuty.class);
     private static final int CREDIT_BYTES =
             new CreditFrame(new LeafRange(0, 0), 0, 0).encode().capacity();
 
+    /** The driver frees the port of a silent client within its {@code client-timeout}, 10 s unless set. */
+    private static final long REOPEN_WITHIN_NS = 12_000_000_000L;
+
+    private static final long REOPEN_PAUSE_NS = 200_000_000L;
+
     private final FeedInbox inbox;
     private final FeedLimits limits;
     private final FeedCounters counters;
-    private final DataPlane plane;
-    private final FeedPeers peers;
+    private final Function<ChunkSink, DataPlane> open;
     private final Map<Long, FeedRun> runs = new HashMap<>();
     private final Map<Long, Failure> failures = new HashMap<>();
+    private volatile DataPlane plane;
+    private FeedPeers peers;
     private String end = "the feed of this node was closed; start its node again";
 
     /** A run that was left because of what its data are. */
@@ -47,6 +55,7 @@ final class FeedDuty implements Agent, ChunkSink {
         this.inbox = inbox;
         this.limits = limits;
         this.counters = counters;
+        this.open = open;
         this.plane = open.apply(this);
         this.peers = new FeedPeers(plane);
     }
@@ -58,7 +67,7 @@ final class FeedDuty implements Agent, ChunkSink {
     @Override
     public int doWork() {
         try {
-            return takeCommands() + plane.doWork() + send();
+            return work();
         } catch (RuntimeException | Error e) {
             String cause = e instanceof DataPlaneLost ? e.getMessage() : e.toString();
             end = "the feed of this node ended: " + cause;
@@ -66,6 +75,37 @@ final class FeedDuty implements Agent, ChunkSink {
             runs.clear();
             served.forEach(run -> run.failed().accept(end));
             throw new AgentTerminationException(e);
+        }
+    }
+
+    private int work() {
+        try {
+            // the data plane first: it finds out that it is lost before a command is taken
+            return plane.doWork() + takeCommands() + send();
+        } catch (DataPlaneLost lost) {
+            plane.close();
+            plane = reopened(lost);
+            peers = new FeedPeers(plane);
+            List<FeedRun> served = new ArrayList<>(runs.values());
+            runs.clear();
+            served.forEach(run -> enter(run.order(), run.failed(), null));
+            LOG.warn("the feed had lost its media driver, as when its process stands still, and goes on");
+            return 1;
+        }
+    }
+
+    private DataPlane reopened(DataPlaneLost lost) {
+        long lostNs = System.nanoTime();
+        while (true) {
+            try {
+                return open.apply(this);
+            } catch (DataPlaneLost again) {
+                if (System.nanoTime() - lostNs > REOPEN_WITHIN_NS || Thread.currentThread().isInterrupted()) {
+                    lost.addSuppressed(again);
+                    throw lost;
+                }
+                LockSupport.parkNanos(REOPEN_PAUSE_NS);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
@@ -50,16 +51,21 @@ final class NodeFeed implements AutoCloseable {
         MediaDriverOwner driver = MediaDriverOwner.start(
                 aeron, settings.name(), StreamPlan.sharedMemoryBytes(workers + 1, udp.isEmpty() ? 0 : 1, aeron));
         try {
-            Endpoint inbox = new Endpoint(settings.name(), StreamPlan.inboxStream(FEED_SLOT, 0), udp);
+            AtomicReference<Endpoint> inbox = new AtomicReference<>(new Endpoint(settings.name(), StreamPlan.inboxStream(FEED_SLOT, 0), udp));
             FeedAgent agent = FeedAgent.start(
-                    sink -> DataPlane.open(new DataPlaneContext(
+                    sink -> {
+                        DataPlane plane = DataPlane.open(new DataPlaneContext(
                             aeron,
                             driver.driverFolder(),
-                            inbox,
+                            inbox.get(),
                             sink,
                             LinkFaults.NONE,
                             SystemNanoClock.INSTANCE,
-                            aeron.idleStrategy())),
+                            aeron.idleStrategy()));
+                        // a port that the kernel chose is known to workers from now on
+                        inbox.set(plane.endpoint());
+                        return plane;
+                    },
                     aeron.idleStrategy(),
                     FeedLimits.STANDARD);
             return new NodeFeed(driver, agent);

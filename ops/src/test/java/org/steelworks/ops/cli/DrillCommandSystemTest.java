@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -31,6 +32,7 @@ class DrillCommandSystemTest {
     }
 
     @Test
+    @Faults({28, 51})
     void whatIsPromisedStandsBesideWhatComesOfIt() throws Exception {
         port = FreePort.find();
         Path recipe = DrillRun.write(dir.resolve("work"));
@@ -38,7 +40,7 @@ class DrillCommandSystemTest {
         Process cluster = SteelProcess.start(
                 dir.resolve("up.log"),
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m"),
-                List.of("up", "--dir", dir.resolve("cluster"), "--workers", 2, "--port", port, "--no-save"));
+                List.of("up", "--dir", dir.resolve("cluster"), "--workers", 2, "--port", port, "--join-port", FreePort.find(), "--no-save"));
         try {
             TrainedRun trained = new TrainedRun(run);
             Awaitility.await("the cluster takes the job")
@@ -59,6 +61,12 @@ class DrillCommandSystemTest {
             assertThat(steel("drill", "cut", "node-1", "--yes", "node-1").err()).contains("is no machine of a lab");
             CliRun killed = steel("drill", "kill", "node-1/w0", "--yes", "node-1/w0");
             assertThat(killed.out()).contains("promised: the others go on").containsPattern("observed: step \\d+");
+
+            // longer than its media driver waits for a client, as when a laptop sleeps or a virtual machine is moved
+            CliRun paused = steel("drill", "hang", "node-1", "--yes", "node-1", "--for", "12s");
+            assertThat(paused.out()).as(paused.err()).containsPattern("observed: step \\d+");
+            long awake = trained.steps();
+            Awaitility.await("its feed goes on").atMost(Duration.ofMinutes(1)).until(() -> trained.steps() > awake + 30);
 
             Path checkpoint = stop(run);
             byte[] before = bytes(checkpoint);
