@@ -216,6 +216,13 @@ public final class Node implements AutoCloseable {
         }
     }
 
+    private synchronized void onApart() {
+        if (!closing) {
+            LOG.warn("Other control nodes answer and are in another cluster: node {} joins them", settings.name());
+            system.terminate();
+        }
+    }
+
     private boolean wasRefused() {
         boolean otherProtocol = CoordinatedShutdown.get(system)
                 .getShutdownReason()
@@ -239,6 +246,9 @@ public final class Node implements AutoCloseable {
             next.systemActorOf(JournalWatcher.create(this::onJournals), "journal-watcher", Props.empty());
             int quorum = next.settings().config().getInt(NodeSettings.QUORUM);
             next.systemActorOf(QuorumWatcher.create(quorum, () -> onTooFew(quorum)), "quorum-watcher", Props.empty());
+            if (quorum > 1) {
+                next.systemActorOf(FoundingWatcher.create(quorum, this::onApart), "founding-watcher", Props.empty());
+            }
         } else {
             next.systemActorOf(ControlWatcher.create(this::onAlone), "control-watcher", Props.empty());
         }

@@ -1,0 +1,115 @@
+package org.steelworks.core.node;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
+
+/** Looks which seed nodes answer and carries out {@link FoundingRule}, until the own node is up. For control nodes of several. */
+final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
+    private static final Duration LOOK = Duration.ofSeconds(2);
+
+    sealed interface Command {}
+
+    private record Look() implements Command {}
+
+    private record Probed(Address seed, boolean answers) implements Command {}
+
+    private final Cluster cluster;
+    private final List<Address> seeds;
+    private final int quorum;
+    private final Runnable startOver;
+    private final Map<Address, Long> answersSinceNs = new HashMap<>();
+    private boolean inCluster;
+
+    private FoundingWatcher(ActorContext<Command> context, int quorum, Runnable startOver) {
+        super(context);
+        this.cluster = Cluster.get(context.getSystem());
+        this.seeds = context.getSystem().settings().config().getStringList("pekko.cluster.seed-nodes").stream()
+                .map(AddressFromURIString::parse)
+                .toList();
+        this.quorum = quorum;
+        this.startOver = startOver;
+    }
+
+    /** @param startOver runs once at most */
+    static Behavior<Command> create(int quorum, Runnable startOver) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(new Look(), LOOK);
+            return new FoundingWatcher(context, quorum, startOver);
+        }));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Look.class, look -> onLook())
+                .onMessage(Probed.class, this::onProbed)
+                .build();
+    }
+
+    private Behavior<Command> onProbed(Probed probed) {
+        if (probed.answers()) {
+            answersSinceNs.putIfAbsent(probed.seed(), System.nanoTime());
+        } else {
+            answersSinceNs.remove(probed.seed());
+        }
+        return this;
+    }
+
+    private Behavior<Command> onLook() {
+        Member self = cluster.selfMember();
+        if (self.status().equals(MemberStatus.up())) {
+            return Behaviors.stopped();
+        }
+        switch (decide(self.address())) {
+            case START_OVER -> {
+                startOver.run();
+                return Behaviors.stopped();
+            }
+            case FOUND -> {
+                getContext().getLog().warn("The first control node founds no cluster: this one does");
+                cluster.manager().tell(new Join(self.address()));
+            }
+            case WAIT -> seeds.stream().filter(seed -> !seed.equals(self.address())).forEach(this::probe);
+        }
+        return this;
+    }
+
+    private FoundingRule.Decision decide(Address self) {
+        int controls = 0;
+        for (Member member : cluster.state().getMembers()) {
+            controls += member.hasRole("control") ? 1 : 0;
+            answersSinceNs.remove(member.address());
+        }
+        if (controls > 0 && !inCluster) {
+            // only from now on can they join
+            inCluster = true;
+            answersSinceNs.clear();
+        }
+        List<Long> outsiders = answersSinceNs.values().stream()
+                .map(since -> TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since))
+                .toList();
+        return FoundingRule.decide(seeds.indexOf(self), quorum, controls, outsiders);
+    }
+
+    private void probe(Address seed) {
+        getContext()
+                .pipeToSelf(
+                        Adapter.toClassic(getContext().getSystem()).actorSelection(seed + "/system/cluster").resolveOne(LOOK),
+                        (found, failure) -> new Probed(seed, failure == null));
+    }
+}
