@@ -39,8 +39,15 @@ final class JobClient {
 
     /** The same where the answer may take longer. */
     CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
-        return AskPattern.<JobScheduler.Command, JobAnswer>ask(scheduler, command::apply, patience, system.scheduler())
-                .handle((answer, failure) -> {
+        return orProblem(sent(command, patience));
+    }
+
+    private CompletionStage<JobAnswer> sent(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
+        return AskPattern.ask(scheduler, command::apply, patience, system.scheduler());
+    }
+
+    private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> asked) {
+        return asked.handle((answer, failure) -> {
                     if (failure != null) {
                         throw failed(Router.unwrap(failure));
                     }
@@ -64,20 +71,19 @@ final class JobClient {
     }
 
     CompletionStage<JobView> job(JobId id) {
-        return orLastKnown(
-                ask(replyTo -> new JobScheduler.Get(id, replyTo)).thenApply(answer -> ((JobAnswer.Found) answer).job()),
-                known -> known.stream().filter(job -> job.id().equals(id)).findFirst());
+        return read(replyTo -> new JobScheduler.Get(id, replyTo),
+                known -> known.stream().filter(job -> job.id().equals(id)).findFirst().map(JobAnswer.Found::new))
+                .thenApply(answer -> ((JobAnswer.Found) answer).job());
     }
 
     /** @param after null for the first page */
     CompletionStage<JobAnswer.Listed> page(JobId after, int limit) {
-        return orLastKnown(
-                ask(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo)).thenApply(JobAnswer.Listed.class::cast),
-                known -> page(known, after, limit));
+        return read(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo), known -> page(known, after, limit))
+                .thenApply(JobAnswer.Listed.class::cast);
     }
 
     /** Empty where this node cannot tell: one that has heard of no job may just have started. */
-    private static Optional<JobAnswer.Listed> page(List<JobView> known, JobId after, int limit) {
+    private static Optional<JobAnswer> page(List<JobView> known, JobId after, int limit) {
         int from = after == null ? 0 : known.stream().map(JobView::id).toList().indexOf(after) + 1;
         if (known.isEmpty() || (after != null && from == 0)) {
             return Optional.empty();
@@ -86,14 +92,16 @@ final class JobClient {
         return Optional.of(new JobAnswer.Listed(known.subList(from, to), to == known.size() ? null : known.get(to - 1).id().value()));
     }
 
-    private <T> CompletionStage<T> orLastKnown(CompletionStage<T> asked, Function<List<JobView>, Optional<T>> read) {
-        return asked.toCompletableFuture()
-                .thenApply(Optional::of)
+    private CompletionStage<JobAnswer> read(
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> question, Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
+        CompletionStage<JobAnswer> asked = sent(question, PATIENCE);
+        return orProblem(asked.toCompletableFuture()
+                .handle((answer, silence) -> Optional.ofNullable(answer))
                 .completeOnTimeout(Optional.empty(), LAST_KNOWN_AFTER_S, TimeUnit.SECONDS)
                 .thenCompose(answer -> answer.isPresent()
                         ? CompletableFuture.completedFuture(answer)
-                        : state.snapshot().thenApply(known -> read.apply(known.jobs())))
-                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : asked);
+                        : state.snapshot().thenApply(known -> lastKnown.apply(known.jobs())))
+                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : asked));
     }
 
     /**
