@@ -79,7 +79,7 @@ public final class Fuzzer {
 
     /** Called by Jazzer before it reads its corpus. */
     public static void fuzzerInitialize() throws Exception {
-        var unused = BugDetectors.allowNetworkConnections((host, port) -> host.equals("127.0.0.1"));
+        var unused = BugDetectors.allowNetworkConnections((host, port) -> List.of("127.0.0.1", "localhost").contains(host));
         Constructor<?> test = Class.forName(System.getProperty(TEST)).getDeclaredConstructor();
         test.setAccessible(true);
         READERS.addAll(((Fuzzed) test.newInstance()).readers(Files.createDirectories(Path.of("work").toAbsolutePath())));
