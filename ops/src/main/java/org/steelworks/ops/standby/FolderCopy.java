@@ -1,5 +1,7 @@
 package org.steelworks.ops.standby;
 
+import java.util.regex.Matcher;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,7 +28,7 @@ import org.steelworks.ops.standby.StandbyProtocol.Piece;
 /**
  * Makes this node's folder of a run what another's is. Files that have grown get what they lack; others are written aside and
  * renamed, checkpoints as a whole, so that whoever goes on with the run finds each as it was or as it is. Holds the run's lock while it
- * changes what is there, and fails where somebody works in the folder.
+ * changes what is there, and fails where somebody works in the folder, or where it is ahead of the other.
  */
 final class FolderCopy {
     static final String UNFINISHED = ".copy";
@@ -34,6 +36,8 @@ final class FolderCopy {
     /** Records and the rest are copied side by side: either has the lock for a moment. */
     private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
+    private static final Pattern DOUBTED = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
     private final Path dir;
@@ -47,7 +51,12 @@ final class FolderCopy {
 
     /** The files that lie in the run's folder: ledger, metrics, events, recipe, record of the data. */
     void records(String run) throws IOException {
+        // looked at first: the two that copy side by side must not take each other's work for later steps
+        FileFacts own = ownLedger(run);
         List<FileFacts> files = all(run, false);
+        if (isAhead(own, ledger(files))) {
+            throw new IOException("the copy of " + run + " here has later steps, and stays as it is");
+        }
         try (FolderLock lock = lock(run)) {
             for (FileFacts file : files) {
                 bring(run, file);
@@ -57,6 +66,50 @@ final class FolderCopy {
 
     /** What lies in folders within the run's, the newest checkpoint first. */
     void rest(String run) throws IOException {
+        Set<String> checkpoints = bringAll(run);
+        if (!checkpoints.isEmpty()) {
+            letGo(run, checkpoints);
+        }
+    }
+
+    /**
+     * Everything, where the other's copy is ahead. Checkpoints that it lacks stay, for it may not have come to them yet.
+     *
+     * @return whether it was
+     */
+    boolean catchUp(String run) throws IOException {
+        if (!isAhead(ledger(all(run, false)), ownLedger(run))) {
+            return false;
+        }
+        for (String checkpoint : all(run, true).stream().map(FileFacts::name).toList()) {
+            Matcher doubted = DOUBTED.matcher(checkpoint);
+            if (doubted.lookingAt()) {
+                // one that was saved anew under its name comes with the rest
+                delete(dir.resolve(run).resolve(doubted.group(1)));
+            }
+        }
+        bringAll(run);
+        return true;
+    }
+
+    /** Longer alone is not enough: a coordinator that was cut off may have more steps than its successor so far. */
+    private static boolean isAhead(FileFacts ledger, FileFacts other) {
+        return ledger.bytes() > other.bytes() && ledger.modifiedMs() > other.modifiedMs();
+    }
+
+    private static FileFacts ledger(List<FileFacts> records) {
+        return records.stream().filter(file -> file.name().equals(StepLedgerFile.FILE)).findAny().orElse(NO_LEDGER);
+    }
+
+    private FileFacts ownLedger(String run) throws IOException {
+        Path file = dir.resolve(run).resolve(StepLedgerFile.FILE);
+        return Files.exists(file)
+                ? new FileFacts(StepLedgerFile.FILE, Files.size(file), Files.getLastModifiedTime(file).toMillis())
+                : NO_LEDGER;
+    }
+
+    /** @return the other's checkpoints */
+    private Set<String> bringAll(String run) throws IOException {
         List<FileFacts> files = all(run, true);
         records(run); // a checkpoint is published once the ledger has its steps: that has to be so here, too
         TreeMap<String, List<FileFacts>> checkpoints = new TreeMap<>(Comparator.reverseOrder());
@@ -78,9 +131,7 @@ final class FolderCopy {
         for (Map.Entry<String, List<FileFacts>> checkpoint : checkpoints.entrySet()) {
             bringCheckpoint(run, checkpoint.getKey(), checkpoint.getValue());
         }
-        if (!checkpoints.isEmpty()) {
-            letGo(run, checkpoints.keySet());
-        }
+        return checkpoints.keySet();
     }
 
     private FolderLock lock(String run) throws IOException {

@@ -22,6 +22,9 @@ import org.steelworks.ops.standby.StandbyProtocol.ToHost;
 
 /** Answers other control nodes that copy this one's folder of jobs. Looks into folders: spawn on the blocking dispatcher. */
 public final class JobsFolderHost extends AbstractBehavior<ToHost> {
+    /** Under which a node's guardian has it. */
+    public static final String NAME = "jobs-folder";
+
     private final JobsFolder folder;
     private final StandbyBook book;
 

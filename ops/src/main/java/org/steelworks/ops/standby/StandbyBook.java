@@ -1,5 +1,7 @@
 package org.steelworks.ops.standby;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,6 +20,7 @@ public final class StandbyBook {
     private final Path dir;
     private final LongSupplier nanoTime;
     private final Map<String, Long> changes = new HashMap<>();
+    private final Set<String> catchingUp = new HashSet<>();
     private final Map<Key, Word> words = new HashMap<>();
 
     /** @param dir folder of the jobs; runs elsewhere are not copied */
@@ -55,6 +58,19 @@ public final class StandbyBook {
         return words.entrySet().stream()
                 .filter(word -> word.getKey().run().equals(run) && word.getKey().within() == within)
                 .allMatch(word -> word.getValue().change() >= change);
+    }
+
+    /** While a run's folder is fetched from another node it is nothing to copy from. */
+    synchronized void catchesUp(String run, boolean now) {
+        if (now) {
+            catchingUp.add(run);
+        } else {
+            catchingUp.remove(run);
+        }
+    }
+
+    synchronized boolean isCatchingUp(String run) {
+        return catchingUp.contains(run);
     }
 
     /** Number of a run's last change; 0 before the first. */

@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import org.steelworks.ops.standby.CatchUp;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -110,6 +111,7 @@ record NodeGuardian(
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.joinable(settings));
+        StandbyBook book = new StandbyBook(settings.jobs().dir(), System::nanoTime);
         TrainingLauncher.Surroundings surroundings = new TrainingLauncher.Surroundings(
                 feeds,
                 news::run,
@@ -117,7 +119,8 @@ record NodeGuardian(
                 meters,
                 health,
                 settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
-                copies(context));
+                copies(context, book),
+ settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), book) : run -> {});
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
@@ -149,13 +152,12 @@ record NodeGuardian(
     }
 
     /** Where control nodes share no folder of jobs, each has copies of the others' runs. */
-    private Function<Path, Copies> copies(ActorContext<Void> context) {
+    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook book) {
         if (!settings.jobs().copied()) {
             return run -> Copies.NONE;
         }
         Path dir = settings.jobs().dir();
-        StandbyBook book = new StandbyBook(dir, System::nanoTime);
-        context.spawn(JobsFolderHost.create(dir, book), "jobs-folder", DispatcherSelector.blocking());
+        context.spawn(JobsFolderHost.create(dir, book), JobsFolderHost.NAME, DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
         return book::of;

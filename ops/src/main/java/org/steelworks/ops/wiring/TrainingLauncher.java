@@ -88,6 +88,7 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
      *
      * @param folderWait how long a run's folder may still be another coordinator's
      * @param copies what others have of the files in a run's folder
+     * @param catchUp fetches these files where others have newer ones; blocks
      */
     record Surroundings(
             RunFeeder.OwnNode feeds,
@@ -96,7 +97,8 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
             Meters meters,
             ActorHealth health,
             Duration folderWait,
-            Function<Path, Copies> copies) {}
+            Function<Path, Copies> copies,
+            Consumer<Path> catchUp) {}
 
     private final RunRequest request;
     private final Surroundings node;
@@ -149,6 +151,7 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
     private Looked look() {
         try {
             Path dir = request.dir();
+            node.catchUp().accept(dir);
             String refusal = FolderRecipe.refusal(dir, request.recipe().resolvedYaml(), RunRecipes.reader());
             if (refusal != null) {
                 throw new IOException(refusal);

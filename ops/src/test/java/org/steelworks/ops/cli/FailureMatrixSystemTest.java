@@ -29,6 +29,8 @@ class FailureMatrixSystemTest {
     private Path dir;
 
     private LabRun commands;
+    /** After a row that failed the next ones would only wait for their deadlines. */
+    private boolean whole = true;
 
     @AfterEach
     void end() throws Exception {
@@ -43,7 +45,7 @@ class FailureMatrixSystemTest {
                 .filter(row -> row.isAnnotationPresent(Faults.class))
                 .filter(row -> CHOSEN.contains("all")
                         || Arrays.stream(numbers(row)).anyMatch(number -> CHOSEN.contains(Integer.toString(number))))
-                .sorted(Comparator.comparingInt(row -> numbers(row)[0]))
+                .sorted(Comparator.comparing(FailureMatrixSystemTest::numbers, Arrays::compare))
                 .toList();
         assertThat(rows).as("faults of a lab among %s", CHOSEN).isNotEmpty();
 
@@ -54,7 +56,7 @@ class FailureMatrixSystemTest {
         LabFaults faults = new LabFaults(commands, copies, run);
         run.calmWith(LabFaults.MACHINES.size());
         return Stream.concat(
-                rows.stream().map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
+                rows.stream().takeWhile(row -> whole).map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
                 Stream.of(DynamicTest.dynamicTest(
                         "the bits of a calm run", () -> commands.stopAndCompare(copies, recipe, dir.resolve("calm")))));
     }
@@ -67,13 +69,15 @@ class FailureMatrixSystemTest {
         return "fault " + Arrays.toString(numbers(row)) + " " + row.getName();
     }
 
-    private static void suffer(Method row, LabFaults faults, WatchedRun run) throws Throwable {
+    private void suffer(Method row, LabFaults faults, WatchedRun run) throws Throwable {
         LocalTime began = LocalTime.now(ZoneOffset.UTC).withNano(0);
         double from = run.now();
         run.mark();
         try {
+            whole = false;
             row.invoke(faults);
             run.calmWith(LabFaults.MACHINES.size());
+            whole = true;
         } catch (InvocationTargetException e) {
             throw e.getCause();
         } finally {

@@ -1,5 +1,8 @@
 package org.steelworks.ops.cli;
 
+import org.steelworks.ops.drill.DrillRun;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -87,6 +90,28 @@ final class LabFaults {
             restart(machine);
         }
         run.nextStep();
+    }
+
+    @Faults({14, 29})
+    void allStartAgainWithoutTheFirstAndThenWithItsOldCopy() throws IOException {
+        for (int machine : MACHINES) {
+            lab.kill(machine);
+        }
+        restart(2);
+        restart(3);
+        run.nextStep();
+        long behind = run.step();
+        run.until("two more checkpoints", () -> run.step() > behind + 3 * DrillRun.CHECKPOINT_EVERY);
+        lab.kill(2);
+        lab.kill(3);
+        run.mark();
+        for (int machine : MACHINES) {
+            restart(machine);
+        }
+        run.nextStep();
+        Matcher base = Pattern.compile("step (\\d+) is the newest valid checkpoint").matcher(run.events());
+        assertThat(base.find()).isTrue();
+        assertThat(Long.parseLong(base.group(1))).isGreaterThan(behind);
     }
 
     @Faults(16)
@@ -202,7 +227,15 @@ final class LabFaults {
 
     @Faults(35)
     void machineCutOff() throws IOException {
-        cutFor(follower(), 40);
+        // the first seed node, and for long enough that it founds a cluster of its own
+        if (lab.leader() == 1) {
+            lab.node(1).destroy();
+            restart(1);
+            run.nextStep();
+            run.calmWith(3);
+            run.mark();
+        }
+        cutFor(1, 40);
     }
 
     @Faults(36)

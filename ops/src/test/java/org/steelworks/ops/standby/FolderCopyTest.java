@@ -146,6 +146,36 @@ class FolderCopyTest {
     }
 
     @Test
+    void shouldKeepACopyThatIsAheadAndLetTheOtherCatchUp() throws IOException {
+        Path ledger = write("ledger.jsonl", bytes(50, 1));
+        Files.setLastModifiedTime(ledger, FileTime.fromMillis(1_000));
+        write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
+        Path wrong = write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
+        copyAll();
+        // this node is away while the run goes on
+        Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);
+        Files.move(wrong, wrong.resolveSibling("step-00000020.doubtful"));
+        write("checkpoints/step-00000090/manifest.json", bytes(50, 5));
+        Map<String, String> newest = files(theirs);
+
+        FolderCopy back = new FolderCopy(theirs, new JobsFolder(ours, book, nowNs::get));
+        assertThatThrownBy(() -> back.rest(RUN)).hasMessageContaining("has later steps");
+        assertThat(back.catchUp(RUN)).isFalse();
+        assertThat(copy.catchUp(RUN)).isTrue();
+        assertThat(files(ours)).isEqualTo(newest).isEqualTo(files(theirs));
+    }
+
+    @Test
+    void shouldFollowASuccessorThatHasFewerStepsSoFar() throws IOException {
+        Files.setLastModifiedTime(write("ledger.jsonl", bytes(90, 1)), FileTime.fromMillis(1_000));
+        copyAll();
+        write("ledger.jsonl", bytes(50, 2));
+
+        copyAll();
+        assertThat(files(ours)).isEqualTo(files(theirs));
+    }
+
+    @Test
     void shouldNotTouchAFolderInWhichSomebodyWorks() throws IOException {
         write("ledger.jsonl", bytes(50, 1));
         Files.createDirectories(ours.resolve(RUN));
