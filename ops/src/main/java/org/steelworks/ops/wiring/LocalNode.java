@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -79,7 +80,7 @@ public final class LocalNode implements AutoCloseable {
     private final Node node;
     private final Tokens tokens;
     private final SlotBook slots;
-    private final Started started;
+    private final AtomicReference<Started> started;
     private final AtomicBoolean suspended = new AtomicBoolean();
 
     /** What the guardian hands out once everything runs. */
@@ -88,7 +89,7 @@ public final class LocalNode implements AutoCloseable {
             ActorRef<WorkerSupervisor.Command> workers,
             List<HttpServer> http) {}
 
-    private LocalNode(NodeFeed feed, Node node, Tokens tokens, SlotBook slots, Started started) {
+    private LocalNode(NodeFeed feed, Node node, Tokens tokens, SlotBook slots, AtomicReference<Started> started) {
         this.feed = feed;
         this.node = node;
         this.tokens = tokens;
@@ -133,6 +134,7 @@ public final class LocalNode implements AutoCloseable {
         opened.push(feed);
         Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom());
         CompletableFuture<Started> ready = new CompletableFuture<>();
+        AtomicReference<Started> started = new AtomicReference<>();
         SlotBook slots = new SlotBook(options.slots());
         NodeGuardian guardian = new NodeGuardian(
                 options,
@@ -143,10 +145,11 @@ public final class LocalNode implements AutoCloseable {
                 new WorkerStreams(),
                 slots,
                 new AtomicBoolean(options.holdsJobs()),
-                ready);
+                ready,
+ started);
         Node node = Node.start(settings, guardian::behavior);
         opened.push(node);
-        Started started = ready.get(START.toMillis(), TimeUnit.MILLISECONDS);
+        ready.get(START.toMillis(), TimeUnit.MILLISECONDS);
         return new LocalNode(feed, node, tokens, slots, started);
     }
 
@@ -177,12 +180,12 @@ public final class LocalNode implements AutoCloseable {
 
     /** Address of API and dashboard. */
     public String url() {
-        return started.http().get(0).url();
+        return started.get().http().get(0).url();
     }
 
     /** The one at which other machines reach them; empty where they do not. */
     public Optional<String> outsideUrl() {
-        return started.http().stream().skip(1).findFirst().map(HttpServer::url);
+        return started.get().http().stream().skip(1).findFirst().map(HttpServer::url);
     }
 
     /** The file with the administrator's token. */
@@ -202,7 +205,7 @@ public final class LocalNode implements AutoCloseable {
     /** The same where the answer takes its time. */
     JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration within) {
         return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
-                started.scheduler(), command::apply, within, node.system().scheduler()));
+                started.get().scheduler(), command::apply, within, node.system().scheduler()));
     }
 
     /** Why no worker of this node can start any more, or empty while one may. */
@@ -213,7 +216,7 @@ public final class LocalNode implements AutoCloseable {
     /** Kills a slot's process as a fault would; false where there is no such slot. */
     public boolean killWorker(int slot) {
         return join(AskPattern.<WorkerSupervisor.Command, Boolean>ask(
-                started.workers(),
+                started.get().workers(),
                 replyTo -> new WorkerSupervisor.KillWorker(slot, replyTo),
                 ASK,
                 node.system().scheduler()));

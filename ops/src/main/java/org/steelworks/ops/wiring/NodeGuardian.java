@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import java.util.concurrent.atomic.AtomicReference;
 import org.steelworks.ops.standby.CatchUp;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
@@ -48,6 +49,7 @@ import org.steelworks.ops.version.ProductVersion;
  *
  * @param holdsJobs whether jobs of the node's last life wait until they are asked for
  * @param ready told once everything runs, or why it cannot
+ * @param newest what runs now: a node that was put out of its cluster has another actor system
  */
 record NodeGuardian(
         LocalNode.Options options,
@@ -58,7 +60,8 @@ record NodeGuardian(
         WorkerStreams streams,
         SlotBook slots,
         AtomicBoolean holdsJobs,
-        CompletableFuture<LocalNode.Started> ready) {
+        CompletableFuture<LocalNode.Started> ready,
+ AtomicReference<LocalNode.Started> newest) {
 
     Behavior<Void> behavior(int incarnation) {
         return Behaviors.setup(context -> {
@@ -144,7 +147,8 @@ record NodeGuardian(
                         system, config, settings, tokens, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
-                        ready.complete(new LocalNode.Started(scheduler, workers, servers));
+                        newest.set(new LocalNode.Started(scheduler, workers, servers));
+ ready.complete(newest.get());
                     } else {
                         ready.completeExceptionally(failure);
                     }
