@@ -44,6 +44,11 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /** Nodes that lack the shards are asked again after so long while nobody feeds the run. */
     static final long AGAIN_NS = 15_000_000_000L;
 
+    /** Several control nodes take up to so long to form their cluster, whose runs then start at once. */
+    private static final long FORMED_S = 90;
+    /** Its data nodes are known so much later. A run that its coordinator's node feeds would pause with the loss of that. */
+    private static final long LISTED_NS = 2_000_000_000L;
+
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /** To the feeder. */
@@ -334,7 +339,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         if (!own.joinable()) {
             return FeedRule.Others.NONE;
         }
-        if (getContext().getSystem().uptime() < AWAITED_S) {
+        long uptime = getContext().getSystem().uptime();
+        if (uptime < AWAITED_S || (uptime < FORMED_S && nanoClock.getAsLong() - startNs < LISTED_NS)) {
             return FeedRule.Others.AWAITED;
         }
         boolean patient = ready || nanoClock.getAsLong() - startNs < PATIENCE_NS;
