@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.actor;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -21,6 +20,7 @@ import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.checkpoint.testkit.SampleState;
+import org.steelworks.core.testkit.Faults;
 
 class CheckpointKeeperActorTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");

@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.catalog;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +16,7 @@ import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.checkpoint.testkit.PowerCut;
 import org.steelworks.checkpoint.testkit.SampleState;
+import org.steelworks.core.testkit.Faults;
 
 /** The power goes at every single operation of a save; what is left must be the old checkpoint or the new one. */
 class CheckpointCrashTest {
@@ -78,7 +78,9 @@ class CheckpointCrashTest {
 
             CrashingStore after = before.reopen();
             CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(WANTED);
-            assertThat(recovery.checkpoint().manifest().facts().step()).as("seed %d", seed).isEqualTo(20);
+            assertThat(recovery.checkpoint().manifest().facts().step())
+                    .as("seed %d", seed)
+                    .isEqualTo(20);
             if (after.exists("step-00000030")) {
                 torn++;
                 assertThat(recovery.reason()).contains("passed over").contains("30");

@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.catalog;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.testkit.SampleState;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
 
 /** Whatever happens to one file of the newest checkpoint, it is named and the older one is taken. */

@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.policy;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.checkpoint.policy.RecoveryRule.Candidate;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.testkit.Faults;
 
 @Faults(52)
 class RecoveryRuleTest {

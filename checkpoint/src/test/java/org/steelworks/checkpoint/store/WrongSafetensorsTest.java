@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.store;
 
-import org.steelworks.core.testkit.Fuzzed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -14,6 +13,7 @@ import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.tensor.Shape;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
@@ -39,11 +39,10 @@ class WrongSafetensorsTest implements Fuzzed {
             writer.finish();
         }
         byte[] sample = Files.readAllBytes(folder.resolve("sample"));
-        return List.of(new WrongInputs(List.of(sample), FormatException.class, MOST_MEMORY, 
-                        input -> {
-                            Files.write(folder.resolve("wrong"), input);
-                            readAll(store);
-                        }));
+        return List.of(new WrongInputs(List.of(sample), FormatException.class, MOST_MEMORY, input -> {
+            Files.write(folder.resolve("wrong"), input);
+            readAll(store);
+        }));
     }
 
     private static void readAll(Store store) throws IOException {

@@ -62,7 +62,9 @@ final class SubmitRule {
      * folder that relative paths would count from is that node's.
      */
     static boolean repeats(Job job, JobScheduler.Submit submit, Recipe recipe, JobSettings settings) {
-        String dir = submit.dir() == null ? settings.dir().resolve(job.id().value()).normalize().toString() : submit.dir();
+        String dir = submit.dir() == null
+                ? settings.dir().resolve(job.id().value()).normalize().toString()
+                : submit.dir();
         return job.recipe().equals(recipe.resolvedYaml())
                 && job.dir().equals(dir)
                 && job.name().equals(name(submit, job.id()))

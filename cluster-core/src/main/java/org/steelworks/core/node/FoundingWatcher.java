@@ -84,7 +84,8 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
                 getContext().getLog().warn("The first control node founds no cluster: this one does");
                 cluster.manager().tell(new Join(self.address()));
             }
-            case WAIT -> seeds.stream().filter(seed -> !seed.equals(self.address())).forEach(this::probe);
+            case WAIT ->
+                seeds.stream().filter(seed -> !seed.equals(self.address())).forEach(this::probe);
         }
         return this;
     }
@@ -109,7 +110,9 @@ final class FoundingWatcher extends AbstractBehavior<FoundingWatcher.Command> {
     private void probe(Address seed) {
         getContext()
                 .pipeToSelf(
-                        Adapter.toClassic(getContext().getSystem()).actorSelection(seed + "/system/cluster").resolveOne(LOOK),
+                        Adapter.toClassic(getContext().getSystem())
+                                .actorSelection(seed + "/system/cluster")
+                                .resolveOne(LOOK),
                         (found, failure) -> new Probed(seed, failure == null));
     }
 }

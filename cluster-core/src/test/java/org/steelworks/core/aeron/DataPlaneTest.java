@@ -1,6 +1,5 @@
 package org.steelworks.core.aeron;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.core.aeron.Station.GENERATION;
@@ -33,6 +32,7 @@ import org.steelworks.core.aeron.LinkFaults.Fate;
 import org.steelworks.core.aeron.SendListener.Outcome;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRefusal;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.LossyLink;
 import org.steelworks.core.testkit.SeedExtension;

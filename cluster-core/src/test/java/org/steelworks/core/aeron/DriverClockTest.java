@@ -1,6 +1,5 @@
 package org.steelworks.core.aeron;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -9,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.agrona.concurrent.EpochClock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.ManualClock;
 
 /** Fault 61 on the data plane: a clock that jumps makes neither driver nor clients take the others for dead. */

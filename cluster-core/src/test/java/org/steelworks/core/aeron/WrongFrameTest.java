@@ -1,7 +1,5 @@
 package org.steelworks.core.aeron;
 
-import org.steelworks.core.testkit.Faults;
-import org.steelworks.core.testkit.Fuzzed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
@@ -25,6 +23,8 @@ import org.steelworks.core.frame.PlaceFrame;
 import org.steelworks.core.frame.PreparedFrame;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 

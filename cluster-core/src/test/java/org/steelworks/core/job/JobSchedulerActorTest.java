@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -32,6 +31,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.Faults;
 
 class JobSchedulerActorTest {
     private static final ModelSpec MODEL = new ModelSpec(
@@ -170,11 +170,13 @@ class JobSchedulerActorTest {
     @Test
     @Faults(62)
     void shouldKnowASubmitAgainThatComesThroughAnotherControlNode() {
-        String absolute = RECIPE.replace("config: ", "config: " + folder + "/").replace("path: ", "path: " + folder + "/");
+        String absolute =
+                RECIPE.replace("config: ", "config: " + folder + "/").replace("path: ", "path: " + folder + "/");
         submit("k", absolute, null);
 
         assertThat(((Accepted) submitElsewhere(absolute, "my run")).job().id()).isEqualTo(FIRST);
-        assertThat(((Refused) submitElsewhere(absolute, "another name")).cause()).isEqualTo(Cause.KEY_REUSED);
+        assertThat(((Refused) submitElsewhere(absolute, "another name")).cause())
+                .isEqualTo(Cause.KEY_REUSED);
         assertThat(((Refused) submitElsewhere(RECIPE, "my run")).cause())
                 .as("relative paths name other files there")
                 .isEqualTo(Cause.KEY_REUSED);
@@ -182,7 +184,15 @@ class JobSchedulerActorTest {
 
     private JobAnswer submitElsewhere(String recipe, String name) {
         scheduler.tell(new JobScheduler.Submit(
-                "k", recipe, "recipe.yaml", folder.resolve("node-2").toString(), null, name, 0, null, answers.getRef()));
+                "k",
+                recipe,
+                "recipe.yaml",
+                folder.resolve("node-2").toString(),
+                null,
+                name,
+                0,
+                null,
+                answers.getRef()));
         return answers.receiveMessage(DEADLINE);
     }
 

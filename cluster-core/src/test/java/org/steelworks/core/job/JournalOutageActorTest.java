@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -37,6 +36,7 @@ import org.steelworks.core.job.JobAnswer.Accepted;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobAnswer.Refused;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.Faults;
 
 /** A journal that fails on command, under a scheduler with a run. */
 @Faults(55)

@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 
 /** The journal in a real PostgreSQL server, which is stopped and started. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -1,6 +1,5 @@
 package org.steelworks.core.kryo;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -31,6 +30,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.WireMessage;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 

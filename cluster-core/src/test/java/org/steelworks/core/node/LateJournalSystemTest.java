@@ -1,6 +1,5 @@
 package org.steelworks.core.node;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -24,6 +23,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
+import org.steelworks.core.testkit.Faults;
 
 /** Control nodes that start while the server of their database is stopped. */
 @Faults(55)

@@ -1,6 +1,5 @@
 package org.steelworks.core.node;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -9,6 +8,7 @@ import java.util.Map;
 import org.apache.pekko.cluster.Invalid;
 import org.apache.pekko.cluster.Valid;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.Faults;
 
 @Faults(34)
 class ProtocolCheckTest {

@@ -1,6 +1,5 @@
 package org.steelworks.core.recipe;
 
-import org.steelworks.core.testkit.Fuzzed;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
@@ -76,6 +76,10 @@ class WrongRecipeTest implements Fuzzed {
         List<byte[]> samples = RECIPES.stream()
                 .map(recipe -> recipe.getBytes(StandardCharsets.UTF_8))
                 .toList();
-        return List.of(new WrongInputs(samples, RecipeException.class, MOST_MEMORY, input -> reader.read(Files.write(file, input), Overrides.none())));
+        return List.of(new WrongInputs(
+                samples,
+                RecipeException.class,
+                MOST_MEMORY,
+                input -> reader.read(Files.write(file, input), Overrides.none())));
     }
 }

@@ -1,6 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -46,6 +45,7 @@ import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.testkit.Faults;
 
 class RunCoordinatorActorTest {
     private static final ModelSpec MODEL = new ModelSpec(

@@ -1,11 +1,11 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.Faults;
 
 /**
  * Thousands of seeded schedules of delay, loss, duplication, kill, hang, partition, rejoin and changed data against both halves

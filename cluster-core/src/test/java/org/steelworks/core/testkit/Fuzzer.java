@@ -44,10 +44,12 @@ public final class Fuzzer {
         try {
             boolean ended = fuzzer.waitFor(seconds + PATIENCE_SECONDS, TimeUnit.SECONDS);
             String said = Files.readString(log, ISO_8859_1);
-            List<String> done = said.lines().filter(line -> line.contains("\tDONE ")).toList();
+            List<String> done =
+                    said.lines().filter(line -> line.contains("\tDONE ")).toList();
             if (!ended || fuzzer.exitValue() != 0 || done.isEmpty()) {
                 int found = said.indexOf("== Java Exception");
-                throw new AssertionError(said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
+                throw new AssertionError(
+                        said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
             }
             System.out.println(test.getSimpleName() + " " + done.get(0));
         } finally {
@@ -79,14 +81,19 @@ public final class Fuzzer {
 
     /** Called by Jazzer before it reads its corpus. */
     public static void fuzzerInitialize() throws Exception {
-        var unused = BugDetectors.allowNetworkConnections((host, port) -> List.of("127.0.0.1", "localhost").contains(host));
+        var unused = BugDetectors.allowNetworkConnections(
+                (host, port) -> List.of("127.0.0.1", "localhost").contains(host));
         Constructor<?> test = Class.forName(System.getProperty(TEST)).getDeclaredConstructor();
         test.setAccessible(true);
-        READERS.addAll(((Fuzzed) test.newInstance()).readers(Files.createDirectories(Path.of("work").toAbsolutePath())));
+        READERS.addAll(((Fuzzed) test.newInstance())
+                .readers(Files.createDirectories(Path.of("work").toAbsolutePath())));
         int files = 0;
         for (int reader = 0; reader < READERS.size(); reader++) {
             for (byte[] sample : READERS.get(reader).samples()) {
-                byte[] input = ByteBuffer.allocate(1 + sample.length).put((byte) reader).put(sample).array();
+                byte[] input = ByteBuffer.allocate(1 + sample.length)
+                        .put((byte) reader)
+                        .put(sample)
+                        .array();
                 Files.write(Path.of(CORPUS, "sample-" + files++), input);
             }
         }
@@ -95,7 +102,8 @@ public final class Fuzzer {
     /** Called by Jazzer. */
     public static void fuzzerTestOneInput(byte[] input) {
         if (input.length > 0) {
-            READERS.get(Byte.toUnsignedInt(input[0]) % READERS.size()).check(Arrays.copyOfRange(input, 1, input.length));
+            READERS.get(Byte.toUnsignedInt(input[0]) % READERS.size())
+                    .check(Arrays.copyOfRange(input, 1, input.length));
         }
     }
 }

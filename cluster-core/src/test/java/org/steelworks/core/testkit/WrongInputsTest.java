@@ -1,17 +1,17 @@
 package org.steelworks.core.testkit;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class WrongInputsTest {
     private static final byte[] SAMPLE = "steps: 200, seed: 42".getBytes(UTF_8);
@@ -62,10 +62,10 @@ class WrongInputsTest {
                 .hasMessageContaining("is neither read nor refused");
         assertThatThrownBy(() -> inputs(refusing(new IllegalStateException())).give(100, new Random(1)))
                 .hasMessageContaining("is refused without a reason");
-        assertThatThrownBy(() -> inputs(
-                        input -> assertThat(
+        assertThatThrownBy(() -> inputs(input -> assertThat(
                                         new Random(input.length).ints(1 << 19).toArray())
-                                .isNotEmpty()).give(1, new Random(1)))
+                                .isNotEmpty())
+                        .give(1, new Random(1)))
                 .hasMessageContaining(" took ");
     }
 

@@ -1,12 +1,12 @@
 package org.steelworks.data.actor;
 
-import java.util.concurrent.locks.LockSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.agrona.concurrent.Agent;
@@ -100,7 +100,8 @@ final class FeedDuty implements Agent, ChunkSink {
             try {
                 return open.apply(this);
             } catch (DataPlaneLost again) {
-                if (System.nanoTime() - lostNs > REOPEN_WITHIN_NS || Thread.currentThread().isInterrupted()) {
+                if (System.nanoTime() - lostNs > REOPEN_WITHIN_NS
+                        || Thread.currentThread().isInterrupted()) {
                     lost.addSuppressed(again);
                     throw lost;
                 }

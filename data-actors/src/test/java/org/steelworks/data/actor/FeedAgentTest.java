@@ -1,6 +1,5 @@
 package org.steelworks.data.actor;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +32,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.data.actor.FeedCounters.Counter;

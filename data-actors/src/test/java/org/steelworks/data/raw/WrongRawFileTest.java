@@ -1,8 +1,5 @@
 package org.steelworks.data.raw;
 
-import org.steelworks.core.testkit.Faults;
-import java.util.ArrayList;
-import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.ZstdOutputStream;
@@ -11,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -22,6 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.data.encoding.Encoding;
@@ -86,7 +86,8 @@ class WrongRawFileTest implements Fuzzed {
     }
 
     private static WrongInputs inputs(Path folder, String name) throws IOException {
-        return new WrongInputs(samples(name), null, MOST_MEMORY, input -> read(Files.write(folder.resolve(name), input), name));
+        return new WrongInputs(
+                samples(name), null, MOST_MEMORY, input -> read(Files.write(folder.resolve(name), input), name));
     }
 
     private static void read(Path file, String name) throws IOException {

@@ -1,11 +1,11 @@
 package org.steelworks.gpu.plan;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.gpu.fixture.TinyModels;
 
 @Faults(23)

@@ -1,6 +1,5 @@
 package org.steelworks.gpu.state;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.gpu.fixture.TinyModels;
 
 @Timeout(60)

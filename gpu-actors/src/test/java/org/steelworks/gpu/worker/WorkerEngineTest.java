@@ -1,6 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.testkit.Faults;
 
 /** The bits promise with real kernels, real Aeron and the real state machines, in one JVM. */
 @Timeout(300)

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import java.net.http.HttpConnectTimeoutException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,6 +8,7 @@ import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -184,8 +184,7 @@ final class ApiClient {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(cluster + path))
-                .header("Authorization", "Bearer " + token.token());
+        return HttpRequest.newBuilder(URI.create(cluster + path)).header("Authorization", "Bearer " + token.token());
     }
 
     private static HttpRequest.Builder post(HttpRequest.Builder request, ObjectNode body) {

@@ -1,22 +1,19 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.ops.lab.LinkRate;
-import org.steelworks.ops.lab.LabControl;
-import org.steelworks.ops.drill.Damage;
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.ops.drill.Damage;
 import org.steelworks.ops.drill.FaultKind;
+import org.steelworks.ops.lab.LabControl;
+import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.process.Signals;
-import org.steelworks.ops.process.WorkerProcesses;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,7 +78,8 @@ final class DrillCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command: kill, hang, cut, slow, fill, corrupt or campaign");
+        throw new ParameterException(
+                spec.commandLine(), "Missing command: kill, hang, cut, slow, fill, corrupt or campaign");
     }
 
     private void say(String line) {
@@ -90,7 +88,10 @@ final class DrillCommand implements Runnable {
         out.flush();
     }
 
-    @Command(name = "kill", description = "End a worker, or a node with its workers, at once.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "kill",
+            description = "End a worker, or a node with its workers, at once.",
+            mixinStandardHelpOptions = true)
     int kill(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
@@ -109,7 +110,10 @@ final class DrillCommand implements Runnable {
         return watch.follow();
     }
 
-    @Command(name = "hang", description = "Let a worker, or a node with its workers, stand still.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "hang",
+            description = "Let a worker, or a node with its workers, stand still.",
+            mixinStandardHelpOptions = true)
     int hang(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
@@ -185,7 +189,9 @@ final class DrillCommand implements Runnable {
         Path aside = run.resolve(CheckpointLocation.FOLDER + ".drill");
         long before = lines(run);
         try (Damage full = Damage.of(
-                () -> Files.move(folder, aside), () -> putBack(folder, aside), "move " + aside + " back to " + folder)) {
+                () -> Files.move(folder, aside),
+                () -> putBack(folder, aside),
+                "move " + aside + " back to " + folder)) {
             Files.writeString(folder, "steel drill fill put this here, and takes it away again\n");
             TimeUnit.MILLISECONDS.sleep(time.millis());
         }

@@ -24,7 +24,8 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         }
         boolean control = false;
         for (JsonNode node : with(status.path("nodes"), "name", name)) {
-            for (JsonNode member : with(status.path("members"), "address", node.path("address").asText())) {
+            for (JsonNode member :
+                    with(status.path("members"), "address", node.path("address").asText())) {
                 for (JsonNode role : member.path("roles")) {
                     control |= role.asText().equals("control");
                 }
@@ -66,7 +67,8 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         for (JsonNode worker : workers) {
             // machines that start alike give out the same process ids
             ProcessHandle.of(worker.path("pid").asLong(-1))
-                    .filter(process -> WorkerProcesses.is(process, worker.path("id").asText()))
+                    .filter(process ->
+                            WorkerProcesses.is(process, worker.path("id").asText()))
                     .ifPresent(found::add);
         }
         if (found.isEmpty()) {

@@ -1,17 +1,7 @@
 package org.steelworks.ops.cli;
 
-import picocli.CommandLine.Mixin;
-import org.steelworks.ops.lab.LabControl;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,10 +10,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.steelworks.ops.lab.LabCluster;
-import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.lab.LabControl;
 import org.steelworks.ops.lab.Relay;
 import org.steelworks.ops.wiring.EndSignals;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -151,7 +142,9 @@ final class LabCommand implements Runnable {
     }
 
     @Command(name = "start", description = "Start a machine that was killed.", mixinStandardHelpOptions = true)
-    int start(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+    int start(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, "start " + machine);
     }
@@ -180,7 +173,9 @@ final class LabCommand implements Runnable {
     }
 
     @Command(name = "heal", description = "Connect a machine again, at full speed.", mixinStandardHelpOptions = true)
-    int heal(@Parameters(paramLabel = "MACHINE") int machine, @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+    int heal(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, "heal " + machine);
     }

@@ -1,6 +1,5 @@
 package org.steelworks.ops.drill;
 
-import org.steelworks.ops.process.Signals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.process.Signals;
 
 /** Does what a plan says to a lab whose cluster trains, and notes how long each fault held it up. Used by one thread. */
 public final class Campaign {

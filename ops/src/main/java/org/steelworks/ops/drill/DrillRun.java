@@ -34,7 +34,25 @@ public final class DrillRun {
     /** The same with another hidden size: a model has about 52 times its square in parameters. */
     public static Path write(Path folder, int width) throws IOException {
         int vocabulary = 16 * width;
-        ModelSpec model = new ModelSpec(vocabulary, width, 2 * width, 1, 2, 4, 4, SEQUENCE, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+        ModelSpec model = new ModelSpec(
+                vocabulary,
+                width,
+                2 * width,
+                1,
+                2,
+                4,
+                4,
+                SEQUENCE,
+                0.02,
+                1e-6,
+                10_000,
+                false,
+                FeedForwardKind.RAW,
+                MlpKind.RAW,
+                1,
+                1,
+                -1,
+                -1);
         TokenType type = TokenType.forVocabulary(vocabulary);
         int tokens = BLOCKS * (SEQUENCE + 1);
         ByteBuffer shard =

@@ -1,13 +1,12 @@
 package org.steelworks.ops.http;
 
-import org.steelworks.ops.status.ClusterStateSource;
-import java.util.concurrent.TimeUnit;
-import java.util.Optional;
-import java.util.List;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -17,6 +16,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.status.ClusterStateSource;
 
 /** Asks the job scheduler, wherever it is; refusals become problems. While it is silent, jobs are read as this node last heard of them. */
 final class JobClient {
@@ -42,20 +42,21 @@ final class JobClient {
         return orProblem(sent(command, patience));
     }
 
-    private CompletionStage<JobAnswer> sent(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
+    private CompletionStage<JobAnswer> sent(
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
         return AskPattern.ask(scheduler, command::apply, patience, system.scheduler());
     }
 
     private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> asked) {
         return asked.handle((answer, failure) -> {
-                    if (failure != null) {
-                        throw failed(Router.unwrap(failure));
-                    }
-                    if (answer instanceof JobAnswer.Refused refused) {
-                        throw Problem.of(refused).exception();
-                    }
-                    return answer;
-                });
+            if (failure != null) {
+                throw failed(Router.unwrap(failure));
+            }
+            if (answer instanceof JobAnswer.Refused refused) {
+                throw Problem.of(refused).exception();
+            }
+            return answer;
+        });
     }
 
     private static RuntimeException failed(Throwable failure) {
@@ -71,8 +72,10 @@ final class JobClient {
     }
 
     CompletionStage<JobView> job(JobId id) {
-        return read(replyTo -> new JobScheduler.Get(id, replyTo),
-                known -> known.stream().filter(job -> job.id().equals(id)).findFirst().map(JobAnswer.Found::new))
+        return read(replyTo -> new JobScheduler.Get(id, replyTo), known -> known.stream()
+                        .filter(job -> job.id().equals(id))
+                        .findFirst()
+                        .map(JobAnswer.Found::new))
                 .thenApply(answer -> ((JobAnswer.Found) answer).job());
     }
 
@@ -89,11 +92,14 @@ final class JobClient {
             return Optional.empty();
         }
         int to = Math.min(known.size(), from + limit);
-        return Optional.of(new JobAnswer.Listed(known.subList(from, to), to == known.size() ? null : known.get(to - 1).id().value()));
+        return Optional.of(new JobAnswer.Listed(
+                known.subList(from, to),
+                to == known.size() ? null : known.get(to - 1).id().value()));
     }
 
     private CompletionStage<JobAnswer> read(
-            Function<ActorRef<JobAnswer>, JobScheduler.Command> question, Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> question,
+            Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
         CompletionStage<JobAnswer> asked = sent(question, PATIENCE);
         return orProblem(asked.toCompletableFuture()
                 .handle((answer, silence) -> Optional.ofNullable(answer))

@@ -1,23 +1,23 @@
 package org.steelworks.ops.lab;
 
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.OptionalInt;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.steelworks.ops.join.Authority;
 import org.steelworks.ops.join.JobStorage;
@@ -220,15 +220,17 @@ public final class LabCluster implements AutoCloseable {
 
     /** The machine that coordinates a run now; while none does, the one that was started first. */
     public synchronized int leader() {
-        List<Integer> living =
-                controls.stream().filter(machine -> nodes.get(machine).isAlive()).toList();
+        List<Integer> living = controls.stream()
+                .filter(machine -> nodes.get(machine).isAlive())
+                .toList();
         return living.stream().filter(this::coordinates).findFirst().orElse(living.isEmpty() ? 1 : living.get(0));
     }
 
     /** A coordinator has a run's ledger and events open together; who copies them opens one after the other. */
     private boolean coordinates(int machine) {
         Set<String> open = new HashSet<>();
-        try (DirectoryStream<Path> links = Files.newDirectoryStream(Path.of("/proc/" + node(machine).pid(), "fd"))) {
+        try (DirectoryStream<Path> links =
+                Files.newDirectoryStream(Path.of("/proc/" + node(machine).pid(), "fd"))) {
             for (Path link : links) {
                 try {
                     open.add(String.valueOf(Files.readSymbolicLink(link).getFileName()));

@@ -1,7 +1,7 @@
 package org.steelworks.ops.process;
 
-import java.util.List;
 import java.io.IOException;
+import java.util.List;
 
 /** Signals to processes of this machine. */
 public final class Signals {

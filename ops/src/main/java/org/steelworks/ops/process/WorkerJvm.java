@@ -1,8 +1,8 @@
 package org.steelworks.ops.process;
 
-import java.nio.file.Files;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -50,7 +50,11 @@ public final class WorkerJvm {
         String archive = System.getProperty(CLASSES, "");
         return archive.isEmpty() || !Files.isReadable(Path.of(archive))
                 ? List.of()
-                : List.of("-Xshare:auto", "-XX:SharedArchiveFile=" + archive, "-Xlog:cds*=off", "-D" + CLASSES + "=" + archive);
+                : List.of(
+                        "-Xshare:auto",
+                        "-XX:SharedArchiveFile=" + archive,
+                        "-Xlog:cds*=off",
+                        "-D" + CLASSES + "=" + archive);
     }
 
     /** Memory of the machine, which its workers share: a JVM only needs a bound that no real run reaches. */

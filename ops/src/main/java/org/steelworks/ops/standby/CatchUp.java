@@ -44,7 +44,11 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) impleme
         // by its path: the receptionist of a new cluster may not have heard of it yet
         String host = other.address() + "/user/" + JobsFolderHost.NAME;
         try {
-            if (new FolderCopy(dir, new RemoteFolder(system, ActorRefResolver.get(system).resolveActorRef(host))).catchUp(run)) {
+            if (new FolderCopy(
+                            dir,
+                            new RemoteFolder(
+                                    system, ActorRefResolver.get(system).resolveActorRef(host)))
+                    .catchUp(run)) {
                 LOG.info("run {} goes on from the newer copy of {}", run, other.address());
             }
         } catch (IOException e) {

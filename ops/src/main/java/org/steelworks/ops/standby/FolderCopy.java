@@ -1,7 +1,5 @@
 package org.steelworks.ops.standby;
 
-import java.util.regex.Matcher;
-import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,9 +15,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.run.FolderLock;
 import org.steelworks.ops.standby.StandbyProtocol.FileFacts;
@@ -98,13 +98,19 @@ final class FolderCopy {
     }
 
     private static FileFacts ledger(List<FileFacts> records) {
-        return records.stream().filter(file -> file.name().equals(StepLedgerFile.FILE)).findAny().orElse(NO_LEDGER);
+        return records.stream()
+                .filter(file -> file.name().equals(StepLedgerFile.FILE))
+                .findAny()
+                .orElse(NO_LEDGER);
     }
 
     private FileFacts ownLedger(String run) throws IOException {
         Path file = dir.resolve(run).resolve(StepLedgerFile.FILE);
         return Files.exists(file)
-                ? new FileFacts(StepLedgerFile.FILE, Files.size(file), Files.getLastModifiedTime(file).toMillis())
+                ? new FileFacts(
+                        StepLedgerFile.FILE,
+                        Files.size(file),
+                        Files.getLastModifiedTime(file).toMillis())
                 : NO_LEDGER;
     }
 

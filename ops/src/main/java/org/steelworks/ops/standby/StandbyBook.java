@@ -1,10 +1,10 @@
 package org.steelworks.ops.standby;
 
-import java.util.HashSet;
-import java.util.Set;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.steelworks.ops.run.Copies;
 

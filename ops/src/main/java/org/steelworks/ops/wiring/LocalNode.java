@@ -1,6 +1,5 @@
 package org.steelworks.ops.wiring;
 
-import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -22,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -146,7 +146,7 @@ public final class LocalNode implements AutoCloseable {
                 slots,
                 new AtomicBoolean(options.holdsJobs()),
                 ready,
- started);
+                started);
         Node node = Node.start(settings, guardian::behavior);
         opened.push(node);
         ready.get(START.toMillis(), TimeUnit.MILLISECONDS);

@@ -1,11 +1,11 @@
 package org.steelworks.ops.wiring;
 
-import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.concurrent.SystemNanoClock;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
@@ -51,17 +51,18 @@ final class NodeFeed implements AutoCloseable {
         MediaDriverOwner driver = MediaDriverOwner.start(
                 aeron, settings.name(), StreamPlan.sharedMemoryBytes(workers + 1, udp.isEmpty() ? 0 : 1, aeron));
         try {
-            AtomicReference<Endpoint> inbox = new AtomicReference<>(new Endpoint(settings.name(), StreamPlan.inboxStream(FEED_SLOT, 0), udp));
+            AtomicReference<Endpoint> inbox =
+                    new AtomicReference<>(new Endpoint(settings.name(), StreamPlan.inboxStream(FEED_SLOT, 0), udp));
             FeedAgent agent = FeedAgent.start(
                     sink -> {
                         DataPlane plane = DataPlane.open(new DataPlaneContext(
-                            aeron,
-                            driver.driverFolder(),
-                            inbox.get(),
-                            sink,
-                            LinkFaults.NONE,
-                            SystemNanoClock.INSTANCE,
-                            aeron.idleStrategy()));
+                                aeron,
+                                driver.driverFolder(),
+                                inbox.get(),
+                                sink,
+                                LinkFaults.NONE,
+                                SystemNanoClock.INSTANCE,
+                                aeron.idleStrategy()));
                         // a port that the kernel chose is known to workers from now on
                         inbox.set(plane.endpoint());
                         return plane;

@@ -1,12 +1,11 @@
 package org.steelworks.ops.wiring;
 
-import java.util.concurrent.atomic.AtomicReference;
-import org.steelworks.ops.standby.CatchUp;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -34,6 +33,7 @@ import org.steelworks.ops.process.WorkerSupervisor;
 import org.steelworks.ops.run.Copies;
 import org.steelworks.ops.run.RunFiles;
 import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.ops.standby.CatchUp;
 import org.steelworks.ops.standby.JobsFolderHost;
 import org.steelworks.ops.standby.Standby;
 import org.steelworks.ops.standby.StandbyBook;
@@ -61,7 +61,7 @@ record NodeGuardian(
         SlotBook slots,
         AtomicBoolean holdsJobs,
         CompletableFuture<LocalNode.Started> ready,
- AtomicReference<LocalNode.Started> newest) {
+        AtomicReference<LocalNode.Started> newest) {
 
     Behavior<Void> behavior(int incarnation) {
         return Behaviors.setup(context -> {
@@ -123,7 +123,7 @@ record NodeGuardian(
                 health,
                 settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
                 copies(context, book),
- settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), book) : run -> {});
+                settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), book) : run -> {});
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
@@ -148,7 +148,7 @@ record NodeGuardian(
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
                         newest.set(new LocalNode.Started(scheduler, workers, servers));
- ready.complete(newest.get());
+                        ready.complete(newest.get());
                     } else {
                         ready.completeExceptionally(failure);
                     }

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** Every numbered fault has its row in docs/faults.md, and a test that bears its number. */
 class FailureMatrixTest {
-    private static final List<Integer> ALL = IntStream.rangeClosed(1, 71).boxed().toList();
+    private static final List<Integer> ALL =
+            IntStream.rangeClosed(1, 71).boxed().toList();
     private static final Path HOME = Path.of("..");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| ([0-9][0-9–, ]*) \\|");
     private static final Pattern MARK = Pattern.compile("(?m)^ *@Faults\\(\\{?([0-9, ]+)}?\\)$");

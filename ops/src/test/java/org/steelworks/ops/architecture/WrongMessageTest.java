@@ -1,11 +1,9 @@
 package org.steelworks.ops.architecture;
 
-import org.steelworks.core.testkit.Faults;
-import java.util.ArrayList;
-import java.nio.file.Path;
-import org.steelworks.core.testkit.Fuzzed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -31,6 +29,8 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.ops.copy.CopyProtocol;
@@ -74,7 +74,11 @@ class WrongMessageTest implements Fuzzed {
             String manifest = Serializers.manifestFor(serializer, message);
             byte[] sample = serialization.serialize(message).get();
             assertThat(read(serialization, sample, serializer, manifest)).hasSameClassAs(message);
-            all.add(new WrongInputs(List.of(sample), Exception.class, MOST_MEMORY, input -> read(serialization, input, serializer, manifest)));
+            all.add(new WrongInputs(
+                    List.of(sample),
+                    Exception.class,
+                    MOST_MEMORY,
+                    input -> read(serialization, input, serializer, manifest)));
         }
         return all;
     }

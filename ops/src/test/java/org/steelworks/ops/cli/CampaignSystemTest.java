@@ -1,18 +1,16 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.drill.Campaign;
 import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.drill.FaultPlan;

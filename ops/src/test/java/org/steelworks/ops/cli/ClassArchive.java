@@ -41,7 +41,10 @@ public final class ClassArchive implements TestExecutionListener {
                 command.set(command.indexOf("-cp") + 1, classPath);
                 command.add(folder.resolve("node").toString());
                 Path log = folder.resolve("log");
-                Process rehearsal = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+                Process rehearsal = new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
                 if (rehearsal.waitFor() != 0) {
                     throw new IOException(Files.readString(log));
                 }
@@ -80,7 +83,8 @@ public final class ClassArchive implements TestExecutionListener {
                 continue;
             }
             String jar = folder.resolve(entries.size() + ".jar").toString();
-            if (ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, "c0f", jar, "-C", entry, ".") != 0) {
+            if (ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, "c0f", jar, "-C", entry, ".")
+                    != 0) {
                 throw new IOException(entry + " cannot be packed");
             }
             entries.add(jar);

@@ -1,16 +1,14 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
-import org.awaitility.Awaitility;
-import java.util.ArrayList;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +20,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,6 +30,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.http.RunningServer;
 import org.steelworks.ops.process.WorkerControl;
 import org.steelworks.ops.status.StatusBoard;

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
+import org.steelworks.core.testkit.Faults;
 
 /** Three control nodes with one database: a run outlives the one that coordinates it. */
 @Faults(25)

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -14,6 +13,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.drill.DrillRun;
 
 /** Faults on purpose, at a cluster of two workers. */
@@ -40,7 +40,17 @@ class DrillCommandSystemTest {
         Process cluster = SteelProcess.start(
                 dir.resolve("up.log"),
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m"),
-                List.of("up", "--dir", dir.resolve("cluster"), "--workers", 2, "--port", port, "--join-port", FreePort.find(), "--no-save"));
+                List.of(
+                        "up",
+                        "--dir",
+                        dir.resolve("cluster"),
+                        "--workers",
+                        2,
+                        "--port",
+                        port,
+                        "--join-port",
+                        FreePort.find(),
+                        "--no-save"));
         try {
             TrainedRun trained = new TrainedRun(run);
             Awaitility.await("the cluster takes the job")
@@ -66,7 +76,9 @@ class DrillCommandSystemTest {
             CliRun paused = steel("drill", "hang", "node-1", "--yes", "node-1", "--for", "12s");
             assertThat(paused.out()).as(paused.err()).containsPattern("observed: step \\d+");
             long awake = trained.steps();
-            Awaitility.await("its feed goes on").atMost(Duration.ofMinutes(1)).until(() -> trained.steps() > awake + 30);
+            Awaitility.await("its feed goes on")
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> trained.steps() > awake + 30);
 
             Path checkpoint = stop(run);
             byte[] before = bytes(checkpoint);

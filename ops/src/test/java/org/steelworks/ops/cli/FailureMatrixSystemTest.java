@@ -56,7 +56,9 @@ class FailureMatrixSystemTest {
         LabFaults faults = new LabFaults(commands, copies, run);
         run.calmWith(LabFaults.MACHINES.size());
         return Stream.concat(
-                rows.stream().takeWhile(row -> whole).map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
+                rows.stream()
+                        .takeWhile(row -> whole)
+                        .map(row -> DynamicTest.dynamicTest(name(row), () -> suffer(row, faults, run))),
                 Stream.of(DynamicTest.dynamicTest(
                         "the bits of a calm run", () -> commands.stopAndCompare(copies, recipe, dir.resolve("calm")))));
     }

@@ -99,7 +99,8 @@ class HostsSystemTest {
         assertThat(steel("check", inventory).out()).contains("running 1.0");
 
         CliRun sameName = steel("upgrade", inventory, "--archive", release("1.0", "missing", 1));
-        assertThat(sameName.out()).containsPattern("steelworks-1.0-[0-9a-f]{8} did not stay up: steelworks-1.0 is back");
+        assertThat(sameName.out())
+                .containsPattern("steelworks-1.0-[0-9a-f]{8} did not stay up: steelworks-1.0 is back");
         assertThat(dir.resolve("there/current/steel")).content().contains("sleep 600");
 
         assertThat(steel("stop", inventory, "node-1").out()).contains("node-1: stopped");

@@ -1,8 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.ops.drill.DrillRun;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -12,8 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.process.Signals;
@@ -109,7 +109,8 @@ final class LabFaults {
             restart(machine);
         }
         run.nextStep();
-        Matcher base = Pattern.compile("step (\\d+) is the newest valid checkpoint").matcher(run.events());
+        Matcher base =
+                Pattern.compile("step (\\d+) is the newest valid checkpoint").matcher(run.events());
         assertThat(base.find()).isTrue();
         assertThat(Long.parseLong(base.group(1))).isGreaterThan(behind);
     }
@@ -164,7 +165,8 @@ final class LabFaults {
         run.time("job", () -> commands.steel("job", job).exitCode() == 0);
         run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
         run.calmWith(2);
-        // a successor begins 7 s after the cluster gave the node up: a feed that ends with the node leaves a gap of that length
+        // a successor begins 7 s after the cluster gave the node up: a feed that ends with the node leaves a gap of
+        // that length
         assertThat(run.noteLongestStep()).isLessThan(feeds ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);
@@ -300,8 +302,8 @@ final class LabFaults {
     @Faults(48)
     void checkpointsRefused() throws Exception {
         Path folder = copies.get(lab.leader() - 1).dir();
-        CompletableFuture<CliRun> drill =
-                CompletableFuture.supplyAsync(() -> CliRun.of("drill", "fill", folder, "--yes", folder, "--for", "10s"));
+        CompletableFuture<CliRun> drill = CompletableFuture.supplyAsync(
+                () -> CliRun.of("drill", "fill", folder, "--yes", folder, "--for", "10s"));
         run.until("the drill ends", drill::isDone);
         assertThat(drill.get().exitCode()).as(drill.get().err()).isZero();
         run.event("checkpoint_failed");
@@ -318,14 +320,17 @@ final class LabFaults {
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
         run.nextStep();
-        assertThat(run.events()).contains("passed over").contains(file.getFileName().toString());
+        assertThat(run.events())
+                .contains("passed over")
+                .contains(file.getFileName().toString());
     }
 
     @Faults(55)
     void databaseAwayForAMinute() throws Exception {
         commands.database().stop();
         run.lasts(30);
-        CompletableFuture<CliRun> change = CompletableFuture.supplyAsync(() -> commands.steel("scale", job, "--workers", 1));
+        CompletableFuture<CliRun> change =
+                CompletableFuture.supplyAsync(() -> commands.steel("scale", job, "--workers", 1));
         long before = run.step();
         run.lasts(60);
         assertThat(run.step()).isGreaterThan(before);

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.ops.drill.DrillRun;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.job.PostgresServer;
+import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.lab.LabCluster;
 

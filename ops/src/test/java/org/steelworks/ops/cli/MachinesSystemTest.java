@@ -1,10 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.lab.LabControl;
-import java.util.concurrent.CompletableFuture;
-import java.util.ArrayList;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,9 +9,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.LabCluster;
+import org.steelworks.ops.lab.LabControl;
 
 /** Machines that share nothing but a network train one model, whichever of them is lost. */
 @Faults({14, 35})
@@ -56,8 +56,8 @@ class MachinesSystemTest {
     void shouldEndWithTheBitsOfOneWorkerWhicheverMachineIsLost() throws Exception {
         // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
         try (LabRun commands = new LabRun(
-                dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s");
- LabControl control = LabControl.serve(dir.resolve("lab"), commands.lab())) {
+                        dir.resolve("lab"), "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s");
+                LabControl control = LabControl.serve(dir.resolve("lab"), commands.lab())) {
             LabCluster lab = commands.lab();
             lab.add();
             int second = lab.add();
@@ -80,8 +80,8 @@ class MachinesSystemTest {
             assertThat(lab.hasEnded(second)).isTrue();
             lab.wipe(second);
             awaitWorkers(run, 2);
-            CompletableFuture<String> cut =
-                    CompletableFuture.supplyAsync(() -> drill(commands, "cut", "machine-3", "--dir", folder, "--for", "15s"));
+            CompletableFuture<String> cut = CompletableFuture.supplyAsync(
+                    () -> drill(commands, "cut", "machine-3", "--dir", folder, "--for", "15s"));
             awaitWorkers(run, 1);
             assertThat(cut.get()).contains("promised: it is left out");
             lab.add();

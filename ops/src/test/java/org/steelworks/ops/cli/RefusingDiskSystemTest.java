@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -17,6 +16,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.wiring.LocalNode;
 
 /** Checkpoints cannot be written from some step on: a file lies where their folder was. */

@@ -1,10 +1,10 @@
 package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.function.BiFunction;
+
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.function.BiFunction;
 import org.apache.sshd.server.SshServer;
 import org.apache.sshd.server.config.keys.AuthorizedKeysAuthenticator;
 import org.apache.sshd.server.keyprovider.SimpleGeneratorHostKeyProvider;
@@ -16,7 +16,8 @@ final class SshMachine implements AutoCloseable {
     private final Path key;
 
     /** @param where makes of a user's name and a shell the command that runs it */
-    SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where) throws IOException, InterruptedException {
+    SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where)
+            throws IOException, InterruptedException {
         key = folder.resolve("key");
         Process keygen = new ProcessBuilder("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key.toString()).start();
         assertThat(keygen.waitFor()).isZero();
@@ -27,7 +28,8 @@ final class SshMachine implements AutoCloseable {
         server.setPublickeyAuthenticator(new AuthorizedKeysAuthenticator(folder.resolve("key.pub")));
         // as sshd does
         server.setCommandFactory((channel, command) -> {
-            ProcessBuilder shell = where.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
+            ProcessBuilder shell =
+                    where.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
             return new ProcessShellFactory(command, shell.command()).createShell(channel);
         });
         server.start();

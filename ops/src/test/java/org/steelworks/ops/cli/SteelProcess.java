@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli;
 
-import org.steelworks.ops.process.WorkerJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
@@ -11,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.steelworks.ops.process.WorkerJvm;
 
 /** Our command in a process of its own. */
 final class SteelProcess {

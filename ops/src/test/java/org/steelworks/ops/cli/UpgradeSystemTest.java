@@ -53,15 +53,20 @@ class UpgradeSystemTest {
             Authority authority = Authority.create(dir.resolve("certificates"));
             install(lab, authority, before, "control", "data", "gpu");
             install(lab, authority, before, "gpu");
-            Path inventory = Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.own(), ssh.options()));
+            Path inventory =
+                    Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.own(), ssh.options()));
             hosts("start", inventory);
             Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.WIDTH);
             TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run"));
             WatchedRun run = new WatchedRun(List.of(trained));
             Path log = lab.folder(1).resolve("node.log");
-            run.until("it serves", () -> Files.exists(log) && Files.readString(log).contains("Token"));
+            run.until(
+                    "it serves",
+                    () -> Files.exists(log) && Files.readString(log).contains("Token"));
             String both = "cluster.workers.min=2";
-            run.until("it takes the job", () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", both));
+            run.until(
+                    "it takes the job",
+                    () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", both));
             run.calmWith(2);
 
             run.mark();
@@ -96,13 +101,15 @@ class UpgradeSystemTest {
     }
 
     /** A machine with a release, and those settings that every release with several machines knows. */
-    private static void install(Lab lab, Authority authority, List<String> command, String... roles) throws IOException {
+    private static void install(Lab lab, Authority authority, List<String> command, String... roles)
+            throws IOException {
         int machine = lab.add();
         Path folder = lab.folder(machine);
         release(folder.resolve("steelworks-old"), command);
         Files.createSymbolicLink(folder.resolve("current"), Path.of("steelworks-old"));
         List<String> seeds = List.of(lab.address(1) + ":7701");
-        Path settings = JoinBundle.issue(authority, "machine-" + machine, lab.address(machine), 7701, 0, List.of(roles), seeds, null)
+        Path settings = JoinBundle.issue(
+                        authority, "machine-" + machine, lab.address(machine), 7701, 0, List.of(roles), seeds, null)
                 .unpack(folder, 1);
         Files.writeString(
                 folder.resolve("node.json"),
@@ -114,7 +121,8 @@ class UpgradeSystemTest {
     }
 
     private static String hosts(Object... arguments) {
-        CliRun hosts = CliRun.of(Stream.concat(Stream.of("hosts"), Stream.of(arguments)).toArray());
+        CliRun hosts = CliRun.of(
+                Stream.concat(Stream.of("hosts"), Stream.of(arguments)).toArray());
         assertThat(hosts.exitCode()).as(hosts.out() + hosts.err()).isZero();
         return hosts.out();
     }
@@ -134,6 +142,10 @@ class UpgradeSystemTest {
     }
 
     private boolean succeeds(ProcessBuilder command) throws Exception {
-        return command.redirectErrorStream(true).redirectOutput(dir.resolve("said").toFile()).start().waitFor() == 0;
+        return command.redirectErrorStream(true)
+                        .redirectOutput(dir.resolve("said").toFile())
+                        .start()
+                        .waitFor()
+                == 0;
     }
 }

@@ -114,9 +114,11 @@ final class WatchedRun {
 
     /** The longest step since the mark as the workers timed it: they may train on while nothing is recorded. */
     double noteLongestStep() {
-        List<StepClock.Seen> since =
-                clock.steps().stream().filter(step -> step.atSeconds() > faultAt).toList();
-        double longest = since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN);
+        List<StepClock.Seen> since = clock.steps().stream()
+                .filter(step -> step.atSeconds() > faultAt)
+                .toList();
+        double longest =
+                since.stream().mapToDouble(StepClock.Seen::seconds).max().orElse(Double.NaN);
         note("%d steps in %.1f s, the longest %.2f s", since.size(), now() - faultAt, longest);
         return longest;
     }

@@ -1,6 +1,5 @@
 package org.steelworks.ops.doctor;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.doctor.ControlTry.Reach;
 import org.steelworks.ops.join.Authority;
 import org.steelworks.ops.join.JoinBundle;

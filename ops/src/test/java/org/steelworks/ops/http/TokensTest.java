@@ -1,6 +1,5 @@
 package org.steelworks.ops.http;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.testkit.Faults;
 
 class TokensTest {
     @TempDir

@@ -1,7 +1,5 @@
 package org.steelworks.ops.http;
 
-import org.steelworks.core.testkit.Faults;
-import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
@@ -57,7 +57,8 @@ class WrongRequestTest implements Fuzzed {
 
     private static WrongInputs inputs(RunningServer server) {
         URI address = URI.create(server.url());
-        return new WrongInputs(samples(server), null, MOST_MEMORY, input -> assertThat(status(address, input)).isNotEqualTo("500"));
+        return new WrongInputs(samples(server), null, MOST_MEMORY, input -> assertThat(status(address, input))
+                .isNotEqualTo("500"));
     }
 
     /** @return the three digits, or nothing where the server closed the connection without an answer */

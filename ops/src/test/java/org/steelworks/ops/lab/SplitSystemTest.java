@@ -1,6 +1,5 @@
 package org.steelworks.ops.lab;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.node.NodeProcess;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.join.Authority;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;

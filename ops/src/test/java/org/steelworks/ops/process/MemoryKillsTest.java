@@ -1,10 +1,10 @@
 package org.steelworks.ops.process;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.testkit.Faults;
 
 @Faults(23)
 class MemoryKillsTest {

@@ -1,6 +1,5 @@
 package org.steelworks.ops.process;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,6 +35,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.testkit.Faults;
 
 class WorkerActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -1,6 +1,5 @@
 package org.steelworks.ops.run;
 
-import org.steelworks.core.testkit.Faults;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Files;
@@ -15,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.ManualClock;
 
 class RunLogTest {

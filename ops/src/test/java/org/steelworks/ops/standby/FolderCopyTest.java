@@ -150,7 +150,8 @@ class FolderCopyTest {
         Path ledger = write("ledger.jsonl", bytes(50, 1));
         Files.setLastModifiedTime(ledger, FileTime.fromMillis(1_000));
         write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
-        Path wrong = write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
+        Path wrong =
+                write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
         copyAll();
         // this node is away while the run goes on
         Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);

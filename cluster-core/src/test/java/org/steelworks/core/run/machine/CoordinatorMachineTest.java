@@ -1,6 +1,5 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
+import org.steelworks.core.testkit.Faults;
 
 /** Single decisions of the coordinator's half; the orders of events are the simulation's business. */
 class CoordinatorMachineTest {

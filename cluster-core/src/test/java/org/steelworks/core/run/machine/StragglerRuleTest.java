@@ -1,11 +1,11 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.testkit.Faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.testkit.Faults;
 
 @Faults(21)
 class StragglerRuleTest {

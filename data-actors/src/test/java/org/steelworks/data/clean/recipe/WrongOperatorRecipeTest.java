@@ -1,14 +1,14 @@
 package org.steelworks.data.clean.recipe;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import org.steelworks.core.testkit.Fuzzed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 
@@ -51,6 +51,10 @@ class WrongOperatorRecipeTest implements Fuzzed {
     @Override
     public List<WrongInputs> readers(Path folder) throws Exception {
         OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
-        return List.of(new WrongInputs(List.of(RECIPE.getBytes(UTF_8)), OperatorRecipeException.class, MOST_MEMORY, input -> reader.read("recipe.yaml", new String(input, UTF_8))));
+        return List.of(new WrongInputs(
+                List.of(RECIPE.getBytes(UTF_8)),
+                OperatorRecipeException.class,
+                MOST_MEMORY,
+                input -> reader.read("recipe.yaml", new String(input, UTF_8))));
     }
 }
