@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,6 +15,7 @@ import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.drill.Campaign;
 import org.steelworks.ops.drill.DrillRun;
+import org.steelworks.ops.drill.FaultKind;
 import org.steelworks.ops.drill.FaultPlan;
 import org.steelworks.ops.drill.Observed;
 import org.steelworks.ops.drill.Recoveries;
@@ -20,16 +23,19 @@ import org.steelworks.ops.drill.StepClock;
 
 /**
  * Random faults on machines of a lab, that with the jobs among them: the run ends with the bits of one that nothing happened to.
- * The long form, {@code -Dsteel.campaign.seconds=N}, has three machines that can all have the jobs, and their database is lost, too.
+ * The long form, {@code -Dsteel.campaign.faults=N}, goes on until so many were done, on three machines that can all have the jobs;
+ * their database is lost, too.
  */
 @Timeout(7200)
 @Faults({15, 68})
 class CampaignSystemTest {
-    private static final int SECONDS = Integer.getInteger("steel.campaign.seconds", 20);
-    private static final boolean LONG = SECONDS > 20;
+    private static final int FAULTS = Integer.getInteger("steel.campaign.faults", 0);
+    private static final boolean LONG = FAULTS > 0;
     private static final int MACHINES = LONG ? 3 : 2;
     private static final int WORKERS = LONG ? 4 : 2;
-    private static final double MEAN_SECONDS = Double.parseDouble(System.getProperty("steel.campaign.mtbf", "6"));
+    private static final double MEAN_SECONDS = LONG ? 2 : 6;
+    /** Workers that train when each part of the long form begins. */
+    private static final List<Integer> PARTS = List.of(1, 4, 2, 3);
     // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
     private static final String[] SOON = {"-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"};
 
@@ -83,6 +89,46 @@ class CampaignSystemTest {
         });
     }
 
+    private static void awaitWorkers(Campaign campaign, StepClock steps, int workers) {
+        long from = steps.last();
+        await(workers + " workers train")
+                .atMost(LabRun.DEADLINE)
+                .pollInSameThread()
+                .until(() -> {
+                    campaign.watch(campaign.now());
+                    return steps.steps().stream().anyMatch(step -> step.step() > from && step.workers() == workers);
+                });
+    }
+
+    private static List<Observed> suffer(Campaign campaign, long seed, double seconds) throws Exception {
+        return campaign.run(FaultPlan.of(seed, MEAN_SECONDS, seconds, MACHINES, WORKERS, LONG), 120);
+    }
+
+    private static List<FaultKind> done(List<Observed> faults) {
+        return faults.stream()
+                .filter(one -> one.note().isEmpty())
+                .map(one -> one.fault().kind())
+                .toList();
+    }
+
+    /** Faults that find their machine away are passed over: each part is planned for its share of what is still missing. */
+    private static List<Observed> inParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
+            throws Exception {
+        SplittableRandom seeds = new SplittableRandom(seed);
+        List<Observed> faults = new ArrayList<>();
+        for (int part = 0; part < PARTS.size() || done(faults).size() < FAULTS; part++) {
+            if (part < PARTS.size()) {
+                int workers = PARTS.get(part);
+                await("the run is scaled").atMost(LabRun.DEADLINE).until(() -> scale.to(workers));
+                awaitWorkers(campaign, steps, workers);
+            }
+            int share = (FAULTS - done(faults).size()) / Math.max(1, PARTS.size() - part);
+            faults.addAll(suffer(campaign, seeds.nextLong(), MEAN_SECONDS * (share + 3)));
+        }
+        assertThat(done(faults)).contains(FaultKind.values());
+        return faults;
+    }
+
     @Test
     void shouldEndWithTheBitsOfACalmRun() throws Exception {
         long seed = Long.getLong("steel.seed", 5);
@@ -92,28 +138,22 @@ class CampaignSystemTest {
             List<TrainedRun> runs = commands.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));
             String job = runs.get(0).dir().getFileName().toString();
+            Campaign.Scale scale = workers ->
+                    commands.steel("scale", job, "--workers", workers).exitCode() == 0;
             Campaign campaign = new Campaign(
-                    commands.lab(),
-                    LONG ? new Database(commands.database()) : null,
-                    steps,
-                    workers ->
-                            commands.steel("scale", job, "--workers", workers).exitCode() == 0,
-                    System.out::println);
-            await("all workers train").atMost(LabRun.DEADLINE).until(() -> {
-                steps.look(campaign.now());
-                return steps.steps().stream().anyMatch(step -> step.workers() == WORKERS);
-            });
+                    commands.lab(), LONG ? new Database(commands.database()) : null, steps, scale, System.out::println);
+            awaitWorkers(campaign, steps, WORKERS);
 
             loseAllState(commands, campaign, steps);
 
             double from = campaign.now();
-            List<Observed> faults =
-                    campaign.run(FaultPlan.of(seed, MEAN_SECONDS, SECONDS, MACHINES, WORKERS, LONG), 120);
+            List<Observed> faults = LONG ? inParts(campaign, steps, scale, seed) : suffer(campaign, seed, 20);
             System.out.printf(
-                    "seed %d: %d faults, %d of them done, effective time %.3f%n",
+                    "seed %d: %d faults, %d of them done, %d steps, effective time %.3f%n",
                     seed,
                     faults.size(),
-                    faults.stream().filter(fault -> fault.note().isEmpty()).count(),
+                    done(faults).size(),
+                    steps.last(),
                     steps.effectiveTime(from, campaign.now(), faults));
 
             Recoveries.byKind(faults)
