@@ -108,7 +108,10 @@ public final class Campaign {
         }
         open.forEach(one -> observed.add(one.begun));
         observed.sort(Comparator.comparingDouble(Observed::beganSeconds));
-        return List.copyOf(observed);
+        List<Observed> ofPlan = List.copyOf(observed);
+        open.clear();
+        observed.clear();
+        return ofPlan;
     }
 
     /** Goes on looking at the run until then, where that is not over yet. */

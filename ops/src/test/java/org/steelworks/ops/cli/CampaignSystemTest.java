@@ -33,7 +33,7 @@ class CampaignSystemTest {
     private static final boolean LONG = FAULTS > 0;
     private static final int MACHINES = LONG ? 3 : 2;
     private static final int WORKERS = LONG ? 4 : 2;
-    private static final double MEAN_SECONDS = LONG ? 2 : 6;
+    private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
     /** Workers that train when each part of the long form begins. */
     private static final List<Integer> PARTS = List.of(1, 4, 2, 3);
     // a machine that is gone is noticed sooner than on real ones, where a full processor may look like one
@@ -123,7 +123,7 @@ class CampaignSystemTest {
                 awaitWorkers(campaign, steps, workers);
             }
             int share = (FAULTS - done(faults).size()) / Math.max(1, PARTS.size() - part);
-            faults.addAll(suffer(campaign, seeds.nextLong(), MEAN_SECONDS * (share + 3)));
+            faults.addAll(suffer(campaign, seeds.nextLong(), MEAN_SECONDS * (1.2 * share + 3)));
         }
         assertThat(done(faults)).contains(FaultKind.values());
         return faults;
@@ -164,7 +164,7 @@ class CampaignSystemTest {
                             one.recoveries().median(),
                             one.recoveries().p99()));
 
-            assertThat(faults).isNotEmpty();
+            assertThat(faults).isNotEmpty().doesNotHaveDuplicates();
             commands.stopAndCompare(runs, recipe, dir.resolve("calm"));
         }
     }
