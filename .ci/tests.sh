@@ -267,10 +267,13 @@ remember_times() {
         | awk '!seen[$1]++' >"$state/test-times.tmp" && mv "$state/test-times.tmp" "$state/test-times"
 }
 
-# Adds up the closing line of every module.
+# Adds up the closing line of every module, and names the first tests that failed, with the start of what they said.
 summary() {
     sed 's/\x1b\[[0-9;]*m//g' "$1" | awk -v result="$2" -v seconds="$3" '
         /Building Steelworks/ { module = $4 }
+        /^\[(INFO|ERROR|WARNING)\]/ { lines = 0 }
+        lines > 0 && NF { lines--; print "    " substr($0, 1, 240) }
+        /<<< (FAILURE|ERROR)!$/ && ++named <= 10 { sub(/^\[ERROR\] /, ""); sub(/ -- Time.*/, ""); print "steel test: failed: " $0; lines = 6 }
         /Tests run: [0-9]+, Failures: [0-9]+, Errors: [0-9]+, Skipped: [0-9]+$/ {
             gsub(",", "")
             for (i = 1; i < NF; i++) {
