@@ -47,18 +47,20 @@ public final class Fuzzer {
             List<String> done =
                     said.lines().filter(line -> line.contains("\tDONE ")).toList();
             if (!ended || fuzzer.exitValue() != 0 || done.isEmpty()) {
-                int found = said.indexOf("== Java Exception");
+                int found = Math.max(said.indexOf("== Java Exception"), said.indexOf("ERROR: libFuzzer"));
                 throw new AssertionError(
                         said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
             }
             System.out.println(test.getSimpleName() + " " + done.get(0));
         } finally {
+            fuzzer.descendants().forEach(ProcessHandle::destroyForcibly);
             fuzzer.destroyForcibly().waitFor();
         }
     }
 
     private static List<String> command(Class<?> test, int seconds) throws IOException {
-        List<String> command = new ArrayList<>();
+        // Through a shell: a direct child inherits this JVM's peak of resident memory, which libFuzzer limits.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "\"$@\"; exit $?", "fuzzer"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
             command.add("--add-opens=java.base/" + opened + "=ALL-UNNAMED");
