@@ -74,6 +74,9 @@ class RunFeederActorTest {
             ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), copy())));
             host = kit.spawn(FeedHost.create(agent, copies, name, forAll));
             nodes.add(this);
+            if (forAll) {
+                awaitListed(host);
+            }
         }
 
         Path copy() {
@@ -99,6 +102,17 @@ class RunFeederActorTest {
             agent.close();
             driver.close();
         }
+    }
+
+    /** A feeder that starts sooner would not know of the host. */
+    private void awaitListed(ActorRef<FeedHost.Command> host) {
+        TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
+        kit.system().receptionist().tell(Receptionist.subscribe(FeedHost.KEY, listings.ref()));
+        listings.fishForMessage(
+                PATIENCE,
+                listing -> listing.getServiceInstances(FeedHost.KEY).contains(host)
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
     }
 
     @BeforeEach

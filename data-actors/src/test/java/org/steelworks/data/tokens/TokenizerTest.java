@@ -218,13 +218,18 @@ class TokenizerTest {
             for (int i = 0; i < 20; i++) {
                 tokenizer.encode(text);
             }
-            long before = residentKiB();
-            for (int i = 0; i < 200; i++) {
-                tokenizer.encode(text);
+            // 200 encodings of 40,000 tokens take over 400 MiB if none is freed, and that in every round.
+            // The JVM's heap and compiler may grow by 150 MiB in one of them.
+            long mostKiB = 150 * 1024;
+            long grownKiB = Long.MAX_VALUE;
+            for (int round = 0; round < 3 && grownKiB >= mostKiB; round++) {
+                long before = residentKiB();
+                for (int i = 0; i < 200; i++) {
+                    tokenizer.encode(text);
+                }
+                grownKiB = residentKiB() - before;
             }
-            // 200 encodings of 40,000 tokens take over 400 MiB if none is freed; the JVM's own growth stays far below
-            // 150.
-            assertThat(residentKiB() - before).isLessThan(150 * 1024);
+            assertThat(grownKiB).isLessThan(mostKiB);
         }
     }
 
