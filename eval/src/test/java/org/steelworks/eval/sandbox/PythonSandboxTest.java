@@ -2,6 +2,7 @@ package org.steelworks.eval.sandbox;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,8 +34,10 @@ class PythonSandboxTest {
 
     @AfterEach
     void nothingIsLeftRunning() {
-        assertThat(ProcessHandle.current().descendants())
-                .allSatisfy(process -> assertThat(process.onExit()).succeedsWithin(Duration.ofSeconds(2)));
+        // an orphan that has ended has no command, and counts as alive until process 1 collects it
+        List<ProcessHandle> left = ProcessHandle.current().descendants().toList();
+        await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(left)
+                .allMatch(process -> process.info().command().isEmpty()));
     }
 
     /** What a program does outside, where nothing holds it: the test would notice a hole. */
