@@ -1,10 +1,13 @@
 package org.steelworks.ops.doctor;
 
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.channels.DatagramChannel;
@@ -48,7 +51,7 @@ final class ControlProbe {
             return new ControlTry("", host, port, Reach.NO_ADDRESS, "");
         }
         String from = from(address);
-        try (Socket socket = new Socket()) {
+        try (Socket socket = new ReadingOn()) {
             socket.connect(address, (int) patience.toMillis());
             return secured(socket, new ControlTry(from, host, port, Reach.LET_IN, ""));
         } catch (SocketTimeoutException e) {
@@ -58,6 +61,23 @@ final class ControlProbe {
             return new ControlTry(from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
         } catch (IOException e) {
             return new ControlTry(from, host, port, Reach.NO_WAY, e.getMessage());
+        }
+    }
+
+    /** A node that refuses a certificate may close while the handshake is still being sent: what is read then tells why. */
+    private static final class ReadingOn extends Socket {
+        @Override
+        public OutputStream getOutputStream() throws IOException {
+            return new FilterOutputStream(super.getOutputStream()) {
+                @Override
+                public void write(byte[] bytes, int from, int length) throws IOException {
+                    try {
+                        out.write(bytes, from, length);
+                    } catch (SocketException closed) {
+                        // the next read finds the other end's last words, or that it has closed
+                    }
+                }
+            };
         }
     }
 

@@ -118,9 +118,13 @@ class ControlProbeTest {
         SSLContext stranger = SSLContext.getInstance("TLSv1.3");
         stranger.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
 
-        try (ServerSocket server = node(JoinKeys.of(own))) {
-            assertThat(probe(stranger).reach(LOOPBACK, server.getLocalPort()).reach())
-                    .isEqualTo(Reach.NOT_LET_IN);
+        JoinKeys nodeKeys = JoinKeys.of(own);
+        // the node closes before or after the last of the handshake was sent
+        for (int attempt = 0; attempt < 40; attempt++) {
+            try (ServerSocket server = node(nodeKeys)) {
+                ControlTry tried = probe(stranger).reach(LOOPBACK, server.getLocalPort());
+                assertThat(tried.reach()).as(tried.detail()).isEqualTo(Reach.NOT_LET_IN);
+            }
         }
     }
 
