@@ -57,7 +57,7 @@
     <steel.goldens/>
     <steel.test.forks>1</steel.test.forks>
     <surefire.groups/>
-    <surefire.excludedGroups>goldens</surefire.excludedGroups>
+    <surefire.excludedGroups>goldens,long</surefire.excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -249,4 +249,13 @@
       <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId></plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- A test that is asked for by name runs even where it is tagged long. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><surefire.excludedGroups>goldens</surefire.excludedGroups></properties>
+    </profile>
+  </profiles>
 </project>

@@ -62,7 +62,7 @@ run_tests() {
        steel test --quick [--since REV] [arguments for Maven]
        steel test --long [arguments for Maven]
        steel test --fault N [arguments for Maven]
-Runs all tests of the project. With --goldens also those that compare with the reference files in DIR.
+Runs the tests of the project, long ones in their short form. With --goldens also those that compare with the reference files in DIR.
 --quick  takes less than 4 minutes once the project is compiled: first the tests of what differs from the last commit, or
          from REV, then of the other modules as far as the time reaches; no tests that start processes.
 --long   the long forms of the tests that have one (.ci/long-tests): hours.
@@ -116,7 +116,7 @@ Runs all tests of the project. With --goldens also those that compare with the r
         [ "$mode" = all ] || fail "--goldens does not go with --$mode" 2
         [ -d "$goldens" ] || fail "--goldens $goldens: there is no such folder" 4
         goldens=$(cd "$goldens" && pwd -P)
-        set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups= "$@"
+        set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long "$@"
     fi
     need_maven
     ensure_chromium

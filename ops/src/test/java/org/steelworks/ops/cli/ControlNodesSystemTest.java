@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -225,7 +226,9 @@ class ControlNodesSystemTest {
         run.assertSameAs(new TrainedRun(calm), steps);
     }
 
+    /** In the ordinary run {@link FailureMatrixSystemTest} loses the coordinator among nodes with disks of their own. */
     @Test
+    @Tag("long")
     void shouldGoOnWithARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
         ownDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");

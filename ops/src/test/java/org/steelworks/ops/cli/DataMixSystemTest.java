@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -66,7 +67,9 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertSameAsUndisturbed(recipe, run);
     }
 
+    /** In the ordinary run {@link DataAddSystemTest} changes the data of a run that was killed. */
     @Test
+    @Tag("long")
     void aRunThatWasKilledIsMixedAnewWhenItIsResumed() throws Exception {
         Path recipe = permuted(TinyRun.writeMixture(dir, STEPS));
         Path run = dir.resolve("run");

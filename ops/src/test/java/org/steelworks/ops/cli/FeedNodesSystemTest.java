@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,6 +87,7 @@ class FeedNodesSystemTest {
     }
 
     @Test
+    @Tag("long")
     void aRunInTheOriginalsOrderIsFedAndValidatedFromTheOtherDataNodes() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
         Path recipe = TinyRun.writeMixture(work, FEWER_STEPS);

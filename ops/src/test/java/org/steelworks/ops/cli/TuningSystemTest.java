@@ -132,7 +132,7 @@ class TuningSystemTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "sft  | 40 | 1500 | 'data: {train: [{path: sft.jsonl}]}'",
+                "sft  | 20 | 1500 | 'data: {train: [{path: sft.jsonl}]}'",
                 "sft  | 20 | 1500 | 'data: {train: [{path: sft.jsonl}], packing: apart}'",
                 "dpo  | 20 | 1200 | 'data: {train: [{path: dpo.jsonl}]}'",
                 "grpo | 8  | 250  | 'data: {train: [{path: grpo.jsonl}]}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 12}'"

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,8 +22,9 @@ import org.steelworks.ops.lab.Lab;
 
 /**
  * Two machines of a lab are upgraded over ssh, one after the other, while a run trains on them. They begin with this build, or with
- * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first.
+ * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first. The short form, without a run, is {@link HostsSystemTest}.
  */
+@Tag("long")
 @Faults({33, 34})
 @Timeout(1800)
 class UpgradeSystemTest {
