@@ -33,9 +33,10 @@ final class PatientIdle implements IdleStrategy {
 
     @Override
     public void idle() {
-        long sleep = sleepNs(sleptNs, longestNs);
-        sleptNs += sleep;
-        LockSupport.parkNanos(sleep);
+        // by the clock: the kernel makes 50 microseconds and more of the shortest sleep
+        long fromNs = System.nanoTime();
+        LockSupport.parkNanos(sleepNs(sleptNs, longestNs));
+        sleptNs += System.nanoTime() - fromNs;
     }
 
     /** How long to sleep after having slept that long. */
