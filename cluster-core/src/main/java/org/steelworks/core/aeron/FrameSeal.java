@@ -92,6 +92,10 @@ final class FrameSeal {
 
     /** Java's first frames take a hundred times as long as later ones: too long for peers that wait for a step. */
     private void warmUp() {
+        if (System.getProperty("java.vm.info", "").contains("emulated-client")) {
+            // without the second compiler they stay slow
+            return;
+        }
         UnsafeBuffer frame = new UnsafeBuffer(ByteBuffer.allocateDirect(WARM_BYTES + LENGTH));
         long beganNs = System.nanoTime();
         for (int i = 0; i < WARM_FRAMES && System.nanoTime() - beganNs < WARM_AT_MOST_NS; i++) {
