@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
@@ -21,7 +22,10 @@ import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.drill.Fault;
 import org.steelworks.ops.drill.FaultPlan;
 import org.steelworks.ops.drill.Observed;
+import org.steelworks.ops.drill.ProcessorProfile;
+import org.steelworks.ops.drill.ProcessorUse;
 import org.steelworks.ops.drill.StepClock;
+import org.steelworks.ops.drill.TimeBudget;
 import org.steelworks.ops.lab.LabCluster;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,6 +66,15 @@ final class DrillCampaignCommand implements Callable<Integer> {
             defaultValue = "10m",
             description = "How long (default: ${DEFAULT-VALUE}).")
     private TimeSpan time;
+
+    @Option(
+            names = "--warm-up",
+            paramLabel = "TIME",
+            converter = TimeSpan.Converter.class,
+            defaultValue = "60s",
+            description =
+                    "How long the run trains before its calm steps are timed, and the faults begin (default: ${DEFAULT-VALUE}).")
+    private TimeSpan warmUp;
 
     @Option(
             names = "--seed",
@@ -108,26 +121,44 @@ final class DrillCampaignCommand implements Callable<Integer> {
             String job = submit(client, recipe);
             Path run = lab.state().resolve("jobs").resolve(job);
             StepClock steps = new StepClock(run);
-            Campaign campaign = new Campaign(lab, steps, workers -> scale(client, job, workers), line -> {
+            Campaign campaign = new Campaign(lab, steps, count -> scale(client, job, count), line -> {
                 err.println(line);
                 err.flush();
             });
-            await("all machines train", () -> {
+            int workers = Math.min(machines, DrillRun.WORKERS);
+            await(workers + " workers train", () -> {
                 steps.look(campaign.now());
                 return !steps.steps().isEmpty()
-                        && steps.steps().get(steps.steps().size() - 1).workers() == machines;
+                        && steps.steps().get(steps.steps().size() - 1).workers() == workers;
             });
-            double from = campaign.now();
-            List<Observed> faults = campaign.run(plan, PATIENCE_S);
-            campaign.watch(from + time.seconds());
-            double to = campaign.now();
+            err.println("Timing calm steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
+            err.flush();
+            campaign.watch(campaign.now() + warmUp.seconds());
+            double warm = campaign.now();
+            campaign.calibrate(workers, PATIENCE_S);
+            Outcome outcome = suffer(lab, campaign, plan, steps, warm);
             stop(client, job);
-            CampaignReport report = report(run, recipe, steps, faults, from, to);
+            steps.look(campaign.now());
+            CampaignReport report = report(run, recipe, steps.last(), outcome);
             report.write(dir);
             spec.commandLine().getOut().println(dir.resolve("campaign.html"));
             err.println((report.exact() ? "Exact" : "NOT EXACT") + ": " + plan.size() + " faults, " + report.steps()
-                    + " steps, effective time " + Math.round(100 * report.effective()) + " %");
+                    + " steps, effective time " + Math.round(100 * report.time().effective()) + " %");
             return report.exact() ? 0 : CommandFailure.FAILED;
+        }
+    }
+
+    private record Outcome(List<Observed> faults, TimeBudget time, Map<ProcessorUse, Double> processor) {}
+
+    /** @param warm when the warm-up ended */
+    private Outcome suffer(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warm)
+            throws IOException, InterruptedException {
+        try (ProcessorProfile profile = new ProcessorProfile(lab::processes)) {
+            double from = campaign.now();
+            List<Observed> faults = campaign.run(plan, PATIENCE_S);
+            campaign.watch(from + time.seconds());
+            return new Outcome(
+                    faults, TimeBudget.of(steps.steps(), warm, from, campaign.now(), faults), profile.seconds());
         }
     }
 
@@ -201,10 +232,8 @@ final class DrillCampaignCommand implements Callable<Integer> {
     }
 
     /** Trains as many steps again, alone and undisturbed. */
-    private CampaignReport report(Path run, Path recipe, StepClock steps, List<Observed> faults, double from, double to)
+    private CampaignReport report(Path run, Path recipe, long last, Outcome outcome)
             throws IOException, InterruptedException {
-        steps.look(to);
-        long last = steps.last();
         Path calm = dir.resolve("calm");
         List<String> command = new ArrayList<>(launcher());
         command.addAll(List.of("train", recipe.toString(), "--dir", calm.toString(), "--workers", "1"));
@@ -220,10 +249,10 @@ final class DrillCampaignCommand implements Callable<Integer> {
         return new CampaignReport(
                 seed,
                 between.seconds(),
-                to - from,
                 last,
-                faults,
-                steps.effectiveTime(from, to, faults),
+                outcome.faults(),
+                outcome.time(),
+                outcome.processor(),
                 hash(run, last),
                 hash(calm, last),
                 sameLedger);

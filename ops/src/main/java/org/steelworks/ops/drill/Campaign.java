@@ -21,6 +21,9 @@ public final class Campaign {
     /** The last steps that a lost worker took part in are written within this time. */
     private static final double UNTOUCHED_SECONDS = 5;
 
+    /** Calm ones among them have a checkpoint in their midst, as often as all do. */
+    private static final int CALIBRATION_STEPS = TimeBudget.COLD_STEPS + DrillRun.CHECKPOINT_EVERY;
+
     /** Changes the number of workers of the run. */
     @FunctionalInterface
     public interface Scale {
@@ -112,6 +115,32 @@ public final class Campaign {
         open.clear();
         observed.clear();
         return ofPlan;
+    }
+
+    /**
+     * Before the faults: has the run train undisturbed with each number of workers in turn, the most at last, so that a {@link TimeBudget}
+     * knows what calm steps take.
+     *
+     * @throws IOException where the run does not, within that time for each number
+     */
+    public void calibrate(int workers, double patienceSeconds) throws IOException, InterruptedException {
+        for (int count = 1; count <= workers; count++) {
+            double end = now() + patienceSeconds;
+            long from = steps.last();
+            boolean told = false;
+            while (!told || steps.steadyAfter(from, count) < CALIBRATION_STEPS) {
+                if (now() > end) {
+                    throw new IOException(String.format(
+                            Locale.ROOT,
+                            "the undisturbed run made no %d steps in a row with %d workers within %.0f s: see the logs in the lab's folder",
+                            CALIBRATION_STEPS,
+                            count,
+                            patienceSeconds));
+                }
+                told = told || scale.to(count);
+                until(now());
+            }
+        }
     }
 
     /** Goes on looking at the run until then, where that is not over yet. */

@@ -8,12 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * What a campaign found, for programs and as a page for people.
  *
  * @param meanSeconds between faults, as asked for
- * @param effective share of the time that went into steps that count
+ * @param processor seconds that the lab's processes had a processor meanwhile
  * @param hash of the run's state at its end
  * @param calmHash of a run that nothing happened to
  * @param sameLedger whether their ledgers are equal, byte by byte
@@ -21,10 +22,10 @@ import java.util.Locale;
 public record CampaignReport(
         long seed,
         double meanSeconds,
-        double seconds,
         long steps,
         List<Observed> faults,
-        double effective,
+        TimeBudget time,
+        Map<ProcessorUse, Double> processor,
         String hash,
         String calmHash,
         boolean sameLedger) {
@@ -44,8 +45,12 @@ public record CampaignReport(
     /** The report as JSON. */
     public ObjectNode json() {
         ObjectNode root = JsonNodeFactory.instance.objectNode();
-        root.put("seed", seed).put("mtbf_seconds", meanSeconds).put("seconds", round(seconds));
-        root.put("steps", steps).put("effective_time", round(effective));
+        root.put("seed", seed).put("mtbf_seconds", meanSeconds).put("seconds", round(time.seconds()));
+        root.put("steps", steps).put("effective_time", round(time.effective()));
+        ObjectNode went = root.putObject("time_seconds").put("useful", round(time.useful()));
+        went.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
+        ObjectNode uses = root.putObject("processor_seconds");
+        processor.forEach((use, seconds) -> uses.put(use.key(), round(seconds)));
         root.put("hash", hash).put("calm_hash", calmHash);
         root.put("same_ledger", sameLedger).put("exact", exact());
         put(root.putObject("recovery_seconds"), Recoveries.of(faults));
@@ -87,7 +92,7 @@ public record CampaignReport(
         out.append("<h1>Drill campaign</h1><p>")
                 .append(format(
                         "Seed %d, a fault every %.0f s on average for %.0f s, %d steps.",
-                        seed, meanSeconds, seconds, steps));
+                        seed, meanSeconds, time.seconds(), steps));
         out.append(
                 exact()
                         ? "<p class=good>Weights, moments and step ledger are those of a run that nothing happened to: <code>"
@@ -96,7 +101,8 @@ public record CampaignReport(
                                 + "</code> and <code>" + calmHash + "</code>.");
         out.append(format(
                 "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s, 99 of 100 within %.2f s.",
-                100 * effective, all.median(), all.p99()));
+                100 * time.effective(), all.median(), all.p99()));
+        profile(out);
         histogram(out, Recoveries.seconds(faults));
         out.append(
                 "<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>99 of 100<th class=n>promised");
@@ -129,6 +135,24 @@ public record CampaignReport(
             out.append(format("<td class=n>%.0f s<td>%s", one.fault().kind().promisedSeconds(), one.note()));
         }
         return out.append("</table></html>\n").toString();
+    }
+
+    private void profile(StringBuilder out) {
+        out.append("<h2>Where the time went</h2><table>");
+        share(out, "steps, as long as calm ones", time.useful(), time.seconds());
+        share(out, "steps, beyond that", time.slower(), time.seconds());
+        share(out, "no step under way", time.stalled(), time.seconds());
+        out.append("</table><h2>What had the processors</h2><table>");
+        double all =
+                processor.values().stream().mapToDouble(Double::doubleValue).sum();
+        processor.forEach((use, seconds) -> share(out, use.words(), seconds, all));
+        out.append("</table>");
+    }
+
+    private static void share(StringBuilder out, String what, double seconds, double all) {
+        out.append(format(
+                "<tr><td style=width:14rem>%s<td class=n style=width:4rem>%.0f s<td><div class=bar style=width:%.0f%%></div>",
+                what, seconds, all > 0 ? 100 * seconds / all : 0));
     }
 
     private static void histogram(StringBuilder out, List<Double> recoveries) {

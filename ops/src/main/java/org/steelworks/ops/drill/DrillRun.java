@@ -19,6 +19,9 @@ public final class DrillRun {
     /** Steps between two checkpoints. */
     public static final int CHECKPOINT_EVERY = 20;
 
+    /** Most workers that it takes: it has so many leaves. */
+    public static final int WORKERS = 4;
+
     private static final int WIDTH = 128;
     private static final int SEQUENCE = 64;
     private static final int BLOCKS = 4096;
@@ -84,8 +87,8 @@ public final class DrillRun {
                   validate_every: 0
                   schedule: {name: constant, warmup_steps: 10}
                 checkpoint: {every_steps: %d, keep: 3}
-                cluster: {workers: {min: 1, max: 4}}
+                cluster: {workers: {min: 1, max: %d}}
                 """
-                        .formatted(SEQUENCE, vocabulary - 1, CHECKPOINT_EVERY));
+                        .formatted(SEQUENCE, vocabulary - 1, CHECKPOINT_EVERY, WORKERS));
     }
 }

@@ -10,18 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 /** When each step of a run was first seen in its metrics. Used by one thread. */
 public final class StepClock {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Processes that a fault ended start again meanwhile, and slow the others down. */
-    private static final double CALM_SECONDS = 20;
-    /** Fewer say too little. */
-    private static final int CALM_STEPS = 10;
 
     /**
      * A step as it was seen.
@@ -123,42 +116,14 @@ public final class StepClock {
                 .orElse(Double.NaN);
     }
 
+    /** How many steps the newest generation has made after that one; 0 where it has another number of workers. */
+    int steadyAfter(long step, int workers) {
+        return (int) steps.stream()
+                .filter(one -> one.step() > step && one.generation() == generation() && one.workers() == workers)
+                .count();
+    }
+
     public List<Seen> steps() {
         return List.copyOf(steps);
-    }
-
-    /**
-     * The share of the time that steps would have taken without faults: each as long as calm ones with as many workers on average.
-     *
-     * @param fromSeconds when the campaign began
-     * @param faults of the campaign; those that were passed over change nothing
-     */
-    public double effectiveTime(double fromSeconds, double toSeconds, List<Observed> faults) {
-        List<Double> begun = faults.stream()
-                .filter(fault -> fault.note().isEmpty())
-                .map(Observed::beganSeconds)
-                .toList();
-        List<Seen> during = steps.stream()
-                .filter(step -> step.atSeconds() > fromSeconds && step.atSeconds() <= toSeconds)
-                .toList();
-        Map<Integer, List<Seen>> byWorkers = during.stream().collect(Collectors.groupingBy(Seen::workers));
-        Map<Integer, Double> usual = new HashMap<>();
-        byWorkers.forEach((workers, some) -> usual.put(workers, usual(some, begun)));
-        double useful =
-                during.stream().mapToDouble(step -> usual.get(step.workers())).sum();
-        return Math.min(1, useful / (toSeconds - fromSeconds));
-    }
-
-    /** The mean of those behind no fault; the median where they are few. */
-    private static double usual(List<Seen> some, List<Double> faults) {
-        double[] calm = some.stream()
-                .filter(step -> faults.stream()
-                        .noneMatch(fault ->
-                                fault <= step.atSeconds() && fault + CALM_SECONDS > step.atSeconds() - step.seconds()))
-                .mapToDouble(Seen::seconds)
-                .toArray();
-        return calm.length >= CALM_STEPS
-                ? Arrays.stream(calm).average().orElseThrow()
-                : some.stream().mapToDouble(Seen::seconds).sorted().toArray()[some.size() / 2];
     }
 }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.ops.join.Authority;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;
@@ -147,6 +148,14 @@ public final class LabCluster implements AutoCloseable {
     /** Processes of a machine's workers. */
     public synchronized List<ProcessHandle> workers(int machine) throws IOException {
         return lab.processes(machine).stream().filter(WorkerProcesses::isOne).toList();
+    }
+
+    /** All nodes that run, with their workers. */
+    public synchronized List<ProcessHandle> processes() {
+        return nodes.values().stream()
+                .filter(Process::isAlive)
+                .flatMap(node -> Stream.concat(Stream.of(node.toHandle()), node.children()))
+                .toList();
     }
 
     private Process run(int machine, String... arguments) throws IOException {

@@ -146,15 +146,10 @@ class CampaignSystemTest {
 
             loseAllState(commands, campaign, steps);
 
-            double from = campaign.now();
             List<Observed> faults = LONG ? inParts(campaign, steps, scale, seed) : suffer(campaign, seed, 20);
             System.out.printf(
-                    "seed %d: %d faults, %d of them done, %d steps, effective time %.3f%n",
-                    seed,
-                    faults.size(),
-                    done(faults).size(),
-                    steps.last(),
-                    steps.effectiveTime(from, campaign.now(), faults));
+                    "seed %d: %d faults, %d of them done, %d steps%n",
+                    seed, faults.size(), done(faults).size(), steps.last());
 
             Recoveries.byKind(faults)
                     .forEach(one -> System.out.printf(

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +20,16 @@ class CampaignReportTest {
     private Path folder;
 
     private static CampaignReport report(String hash, boolean sameLedger) {
-        return new CampaignReport(3, 15, 60, 400, FAULTS, 0.875, hash, "ab", sameLedger);
+        return new CampaignReport(
+                3,
+                15,
+                400,
+                FAULTS,
+                new TimeBudget(52.5, 2.5, 5),
+                Map.of(ProcessorUse.COMPILERS, 31.0),
+                hash,
+                "ab",
+                sameLedger);
     }
 
     @Test
@@ -31,6 +41,19 @@ class CampaignReportTest {
         assertThat(json).contains("\"kill_worker\" : {", "\"count\" : 2").doesNotContain("\"scale\" : {");
         assertThat(Files.readString(folder.resolve("campaign.html")))
                 .contains("those of a run that nothing happened to", "87.5 %", "0.80 s", "passed over: away");
+    }
+
+    @Test
+    void itSaysWhereTheTimeWent() throws IOException {
+        report("ab", true).write(folder);
+
+        assertThat(Files.readString(folder.resolve("campaign.json")))
+                .contains(
+                        "\"seconds\" : 60.0",
+                        "\"effective_time\" : 0.875",
+                        "\"stalled\" : 5.0",
+                        "\"compilers\" : 31.0");
+        assertThat(Files.readString(folder.resolve("campaign.html"))).contains("JVM compilers", "31 s");
     }
 
     @Test

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
-import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +23,7 @@ class StepClockTest {
     }
 
     @Test
-    void itSaysHowMuchOfTheTimeWentIntoSteps() throws IOException {
+    void itSaysWhenStepsWereSeen() throws IOException {
         StepClock clock = new StepClock(run);
         clock.look(0);
         assertThat(clock.last()).isZero();
@@ -48,30 +46,8 @@ class StepClockTest {
         assertThat(clock.newestOf(3)).isNaN();
         assertThat(clock.last()).isEqualTo(10);
         assertThat(clock.generation()).isEqualTo(1);
-        assertThat(clock.effectiveTime(0, 20, List.of(fault(5)))).isCloseTo(15 / 20.0, Offset.offset(1e-9));
-    }
-
-    @Test
-    void calmStepsAreAsLongAsTheyAreOnAverage() throws IOException {
-        StepClock clock = new StepClock(run);
-        // every fourth one saves something
-        for (int i = 1; i <= 20; i++) {
-            step(i, 2, i % 4 == 0 ? 3 : 1);
-            clock.look(i + 2 * (i / 4));
-        }
-        assertThat(clock.effectiveTime(0, 30, List.of())).isEqualTo(1);
-
-        // those after the fault take twice as long for a while
-        for (int i = 21; i <= 25; i++) {
-            step(i, 2, 3);
-            clock.look(30 + 3 * (i - 20));
-        }
-
-        assertThat(clock.effectiveTime(0, 45, List.of(fault(30.5)))).isCloseTo(37.5 / 45, Offset.offset(1e-9));
-    }
-
-    private static Observed fault(double atSeconds) {
-        return new Observed(new Fault(atSeconds, FaultKind.KILL_WORKER, 1, 0, 0), atSeconds, 1, 1, "");
+        assertThat(clock.steadyAfter(7, 1)).isEqualTo(3);
+        assertThat(clock.steadyAfter(0, 2)).isZero();
     }
 
     @Test
