@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs whose data change, in real processes that are killed, and what shows that no sample was lost or doubled. */
 abstract class ChangingDataScenario {
-    static final int STEPS = 600;
+    /** Of a run that comes to its end: enough to be killed before, on a fast machine too. */
+    static final int STEPS = 200;
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
@@ -29,9 +31,8 @@ abstract class ChangingDataScenario {
     void assertSameAsUndisturbed(Path recipe, Path run) throws IOException {
         Path calm = Files.createDirectories(dir.resolve("calm"));
         Files.copy(run.resolve("data.json"), calm.resolve("data.json"));
-        CliRun trained = CliRun.of("train", recipe, "--dir", calm, "--workers", 1);
-        assertThat(trained.exitCode()).as(trained.err()).isZero();
-        new TrainedRun(run).assertSameAs(new TrainedRun(calm), STEPS);
+        int steps = (int) new TrainedRun(run).steps();
+        new TrainedRun(run).assertSameAs(TrainedRun.calm(recipe, calm, steps), steps);
     }
 
     /** All steps are computed again with the data that the run had behind each. */
@@ -94,6 +95,13 @@ abstract class ChangingDataScenario {
 
     void await(String id, Predicate<JsonNode> reached) {
         Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> job(id), reached);
+    }
+
+    /** Stops a job some steps after that change of its data has come in. */
+    void stopAfter(String id, Path run, int change) {
+        await(id, job -> place(run, change) >= 0 && job.path("step").asLong() >= place(run, change) + 30);
+        assertThat(steel("stop", id).exitCode()).isZero();
+        await(id, job -> job.path("state").asText().equals("stopped"));
     }
 
     CliRun steel(Object... arguments) {

@@ -21,7 +21,7 @@ class DataMixSystemTest extends ChangingDataScenario {
 
     @Test
     void aJobIsMixedAnewWhileItRunsAndItsNodeIsKilled() throws Exception {
-        Path recipe = permuted(TinyRun.writeMixture(dir, STEPS));
+        Path recipe = permuted(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
@@ -54,7 +54,7 @@ class DataMixSystemTest extends ChangingDataScenario {
             assertThat(mixed.exitCode()).as(mixed.err()).isZero();
             assertThat(place(run, 3)).as("it waits").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
-            await(id, job -> job.path("state").asText().equals("succeeded"));
+            stopAfter(id, run, 3);
         } finally {
             node.destroyForcibly();
         }
@@ -75,7 +75,7 @@ class DataMixSystemTest extends ChangingDataScenario {
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
         try {
-            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 100);
+            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 30);
             SteelProcess.kill(training);
         } finally {
             training.destroyForcibly();
@@ -98,7 +98,8 @@ class DataMixSystemTest extends ChangingDataScenario {
 
         CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertThat(place(run, 0)).isGreaterThanOrEqualTo(100);
+        assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
+        assertThat(place(run, 0)).isGreaterThanOrEqualTo(30);
         assertSameAsUndisturbed(recipe, run);
     }
 

@@ -26,8 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(600)
 class FeedNodesSystemTest {
-    private static final int STEPS = 600;
-    private static final int FEWER_STEPS = 400;
+    private static final int STEPS = 400;
     private static final Duration WAIT = Duration.ofMinutes(2);
     private static final List<String> NODES = List.of("data-1", "data-2", "data-3");
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -38,7 +37,7 @@ class FeedNodesSystemTest {
     @Test
     void aRunGoesOnFromAnotherDataNodeWhenTheOneThatFeedsItIsKilled() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
-        Path recipe = TinyRun.writeMixture(work, STEPS);
+        Path recipe = TinyRun.writeMixture(work, TinyRun.ENDLESS);
         Files.writeString(
                 recipe,
                 Files.readString(recipe)
@@ -71,7 +70,10 @@ class FeedNodesSystemTest {
             assertThat(twice.err()).contains("added/tiny_process0_0000000000.bin has the same content");
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 30);
             killed.add(killFeed(cluster, run));
-            awaitSuccess(cluster, id);
+            awaitFeed(cluster, id, run, killed);
+            awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 30);
+            assertThat(cluster.steel("stop", id).exitCode()).isZero();
+            awaitEnd(cluster, id, "stopped");
             assertThat(killed).hasSize(2);
             assertThat(killed).doesNotContain(feeding(run));
             // at the beginning and after each kill; once more wherever a node was only slow, which is taken for silence
@@ -83,14 +85,14 @@ class FeedNodesSystemTest {
                                     + " from data-\\d.*"));
         }
         gather(work, folders);
-        assertSameAsUndisturbed(recipe, run, STEPS);
+        assertSameAsUndisturbed(recipe, run, (int) new TrainedRun(run).steps());
     }
 
     @Test
     @Tag("long")
     void aRunInTheOriginalsOrderIsFedAndValidatedFromTheOtherDataNodes() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
-        Path recipe = TinyRun.writeMixture(work, FEWER_STEPS);
+        Path recipe = TinyRun.writeMixture(work, STEPS);
         Files.writeString(
                 recipe,
                 Files.readString(recipe)
@@ -111,12 +113,12 @@ class FeedNodesSystemTest {
             awaitFeed(cluster, id, run, killed);
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 60);
             killed.add(killFeed(cluster, run));
-            awaitSuccess(cluster, id);
+            awaitEnd(cluster, id, "succeeded");
             assertThat(killed).hasSize(2).doesNotContain(feeding(run));
         }
         gather(work, folders);
-        Path calm = assertSameAsUndisturbed(recipe, run, FEWER_STEPS);
-        assertThat(validated(run)).hasSize(1 + FEWER_STEPS / 50).isEqualTo(validated(calm));
+        Path calm = assertSameAsUndisturbed(recipe, run, STEPS);
+        assertThat(validated(run)).hasSize(1 + STEPS / 50).isEqualTo(validated(calm));
     }
 
     private static List<String> validated(Path run) throws IOException {
@@ -159,10 +161,10 @@ class FeedNodesSystemTest {
         });
     }
 
-    private static void awaitSuccess(NodeProcesses cluster, String id) throws IOException {
-        await().atMost(WAIT).until(() -> job(cluster, id).path("state").asText().matches("succeeded|failed"));
+    private static void awaitEnd(NodeProcesses cluster, String id, String state) throws IOException {
+        await().atMost(WAIT).until(() -> job(cluster, id).path("state").asText().matches(state + "|failed"));
         JsonNode end = job(cluster, id);
-        assertThat(end.path("state").asText()).as("%s%n%s", end, cluster.logs()).isEqualTo("succeeded");
+        assertThat(end.path("state").asText()).as("%s%n%s", end, cluster.logs()).isEqualTo(state);
     }
 
     /** The same data behind the same steps, from files that are there, in one process. */
@@ -171,9 +173,7 @@ class FeedNodesSystemTest {
         if (Files.exists(run.resolve("data.json"))) {
             Files.copy(run.resolve("data.json"), calm.resolve("data.json"));
         }
-        CliRun trained = CliRun.of("train", recipe, "--dir", calm, "--workers", 1);
-        assertThat(trained.exitCode()).as(trained.err()).isZero();
-        new TrainedRun(run).assertSameAs(new TrainedRun(calm), steps);
+        new TrainedRun(run).assertSameAs(TrainedRun.calm(recipe, calm, steps), steps);
         return calm;
     }
 

@@ -10,6 +10,9 @@ import org.steelworks.data.pack.TokenType;
 
 /** A recipe with shards for a model so small that a step takes milliseconds. */
 final class TinyRun {
+    /** Steps of a run that its test stops: on a slow machine it takes no more of them than needed, on a fast one it does not end early. */
+    static final int ENDLESS = 1_000_000;
+
     private static final int VOCABULARY = 64;
     private static final int SEQUENCE = 16;
     private static final int BLOCKS = 64;

@@ -28,10 +28,10 @@ import org.steelworks.core.spec.ModelSpec;
  */
 @Timeout(300)
 class TrainSystemTest {
-    private static final int STEPS = 150;
+    private static final int STEPS = 60;
     private static final int VOCABULARY = 61;
     private static final int BLOCK = 13;
-    private static final int BLOCKS = 400;
+    private static final int BLOCKS = 160;
     private static final int BLOCKS_REPEATED = 30;
 
     private static Path folder;
@@ -47,7 +47,7 @@ class TrainSystemTest {
     void shouldSaveItsLastStepWhenATerminalInterruptsNodeAndWorkers() throws Exception {
         Process node = train("interrupted", 2);
         try {
-            awaitStep(STEPS / 30, "interrupted");
+            awaitStep(STEPS / 12, "interrupted");
             List<String> kill = new ArrayList<>(List.of("kill", "-INT", Long.toString(node.pid())));
             node.descendants().map(worker -> Long.toString(worker.pid())).forEach(kill::add);
             assertThat(new ProcessBuilder(kill).start().waitFor()).isZero();
@@ -186,7 +186,7 @@ class TrainSystemTest {
                   precision: fp32
                   seed: 11
                   ignore_index: 60
-                checkpoint: {every_steps: 50, keep: 2}
+                checkpoint: {every_steps: 20, keep: 2}
                 """
                         .formatted(BLOCK - 1, STEPS),
                 StandardCharsets.UTF_8);
