@@ -54,6 +54,8 @@
 
     <!-- What the JVM of a test must open: Agrona's Unsafe access and the node's large direct buffers. -->
     <steel.test.jvm>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED -XX:MaxDirectMemorySize=4g -Xmx2g -Djava.net.preferIPv4Stack=true</steel.test.jvm>
+    <!-- Most tests end before the second compiler has paid off, and on two cores it takes half of the processor time. Long forms set 4. -->
+    <steel.test.tier>1</steel.test.tier>
     <steel.goldens/>
     <steel.test.forks>1</steel.test.forks>
     <surefire.groups/>
@@ -188,7 +190,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
           <configuration>
-            <argLine>${steel.test.jvm}</argLine>
+            <argLine>${steel.test.jvm} -XX:TieredStopAtLevel=${steel.test.tier}</argLine>
             <forkCount>${steel.test.forks}</forkCount>
             <groups>${surefire.groups}</groups>
             <excludedGroups>${surefire.excludedGroups}</excludedGroups>

@@ -160,7 +160,8 @@ long_tests() {
     parts=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { print $1 }' | sort -u | paste -sd,)
     lengths=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { for (i = 3; i <= NF; i++) print "-D" $i }')
     # shellcheck disable=SC2086
-    maven_tests -pl "$parts" -am "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false $lengths "$@" test
+    maven_tests -pl "$parts" -am "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsteel.test.tier=4 \
+        $lengths "$@" test
 }
 
 # Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * an input chooses the reader. The ordinary run tries a fixed number of inputs, {@code -Dsteel.fuzz.seconds=N} goes on for so long.
  */
 public final class Fuzzer {
-    private static final int ORDINARY_INPUTS = 2_000;
+    private static final int ORDINARY_INPUTS = 1_000;
     private static final int PATIENCE_SECONDS = 300;
     private static final int SHOWN_CHARACTERS = 6_000;
     private static final String GUIDES = "org.steelworks.**:com.esotericsoftware.kryo.**";

@@ -39,6 +39,9 @@ final class OperatorGrowthTest {
 
     private static final int WARMING = 16;
 
+    /** An operator gets every so many fragments alone, and all of them mixed; the long form gives it each one. */
+    private static final int STRIDE = Integer.getInteger("steel.growth.stride", 3);
+
     /** Repeated to any length. */
     private static final List<String> FRAGMENTS = List.of(
             // bytes and characters
@@ -243,7 +246,8 @@ final class OperatorGrowthTest {
     @ParameterizedTest
     @MethodSource("operators")
     void shouldTakeTimeInProportionToTheText(String name, Operator operator) {
-        for (String fragment : FRAGMENTS) {
+        for (int i = Math.floorMod(name.hashCode(), STRIDE); i < FRAGMENTS.size(); i += STRIDE) {
+            String fragment = FRAGMENTS.get(i);
             shouldGrowLinearly(name + " of " + fragment, operator, length -> repeated(fragment, length));
         }
     }

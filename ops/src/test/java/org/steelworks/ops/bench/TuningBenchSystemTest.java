@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Real fine-tuning, started as the launcher would start it. */
+/**
+ * Real fine-tuning, started as the launcher would start it.
+ *
+ * <p>The short form, a bench of pretraining, is {@link TrainBenchSystemTest}.
+ */
+@Tag("long")
 class TuningBenchSystemTest {
     /** Wide enough for the quickstart's tokenizer. */
     private static final ModelSpec TINY =

@@ -185,7 +185,7 @@ class ControlNodesSystemTest {
                 0,
                 "--dir",
                 dir.resolve("certificates"));
-        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("shared/recipes")), 1_000_000);
+        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("shared/recipes")), TinyRun.ENDLESS);
         Files.writeString(recipe, Files.readString(recipe).replace("max: 1", "max: 2"));
         start("node-1", 0);
         start("node-2", 1);
@@ -194,7 +194,9 @@ class ControlNodesSystemTest {
         return recipe;
     }
 
+    /** With one folder of runs for all. The ordinary run has the harder case, a disk for each. */
     @Test
+    @Tag("long")
     void shouldGoOnWithARunWhoseControlNodeIsKilled() throws Exception {
         Path recipe = start(dir.resolve("shared/jobs"));
         TrainedRun run = new TrainedRun(dir.resolve("shared/jobs").resolve(submitted(recipe)));
@@ -226,9 +228,7 @@ class ControlNodesSystemTest {
         run.assertSameAs(new TrainedRun(calm), steps);
     }
 
-    /** In the ordinary run {@link FailureMatrixSystemTest} loses the coordinator among nodes with disks of their own. */
     @Test
-    @Tag("long")
     void shouldGoOnWithARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
         ownDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");

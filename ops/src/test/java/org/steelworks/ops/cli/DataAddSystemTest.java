@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,9 +18,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class DataAddSystemTest extends ChangingDataScenario {
 
+    /** In the ordinary run {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a job that trains. */
     @Test
+    @Tag("long")
     void aJobTakesDataInWhileItRunsAndItsNodeIsKilled() throws Exception {
-        Path recipe = permuted(TinyRun.write(dir, STEPS));
+        Path recipe = permuted(TinyRun.write(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
@@ -52,7 +55,7 @@ class DataAddSystemTest extends ChangingDataScenario {
             assertThat(added.exitCode()).as(added.err()).isZero();
             assertThat(place(run, 1)).as("it waits").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
-            await(id, job -> job.path("state").asText().equals("succeeded"));
+            stopAfter(id, run, 1);
         } finally {
             node.destroyForcibly();
         }
@@ -70,7 +73,7 @@ class DataAddSystemTest extends ChangingDataScenario {
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
         try {
-            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 100);
+            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 30);
             SteelProcess.kill(training);
         } finally {
             training.destroyForcibly();
@@ -84,7 +87,8 @@ class DataAddSystemTest extends ChangingDataScenario {
 
         CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertThat(place(run, 0)).isGreaterThanOrEqualTo(100);
+        assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
+        assertThat(place(run, 0)).isGreaterThanOrEqualTo(30);
         assertSameAsUndisturbed(recipe, run);
 
         Files.move(dir.resolve("more"), dir.resolve("away"));

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -120,7 +121,9 @@ class DataNodesSystemTest {
         assertThat(job.path("steps").asLong()).isEqualTo(units);
     }
 
+    /** The ordinary run has three nodes that are killed. */
     @Test
+    @Tag("long")
     void shouldGiveTheFilesOfOneProcessOnThreeNodes() throws Exception {
         String out = "on-3";
         try (NodeProcesses cluster = started(out, List.of("data-0", "data-1", "data-2"))) {
@@ -175,7 +178,9 @@ class DataNodesSystemTest {
         }
     }
 
+    /** The short form is in {@code DataNodesActorTest}. */
     @Test
+    @Tag("long")
     void shouldBeSafeFromANodeThatWasPausedAndComesBack() throws Exception {
         String out = "paused";
         try (NodeProcesses cluster = started(out, List.of("data-0", "data-1"))) {

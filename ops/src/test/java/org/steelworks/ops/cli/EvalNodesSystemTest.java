@@ -15,11 +15,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An evaluation that two nodes share gives the files of one process, whichever nodes are killed on the way. */
+/**
+ * An evaluation that two nodes share gives the files of one process, whichever nodes are killed on the way.
+ *
+ * <p>The short form, with one node, is {@code EvalJobActorTest}.
+ */
+@Tag("long")
 @Timeout(900)
 class EvalNodesSystemTest {
     private static final int QUESTIONS = 60;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
@@ -20,7 +21,10 @@ import org.steelworks.core.testkit.Faults;
 /**
  * One run in a lab with default settings suffers the {@link LabFaults} in turn, and ends with the bits of a calm one. Prints the times
  * that docs/faults.md has. {@code -Dsteel.faults=12,35} chooses rows, {@code all} takes all.
+ *
+ * <p>The short forms are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */
+@Tag("long")
 class FailureMatrixSystemTest {
     private static final List<String> CHOSEN =
             List.of(System.getProperty("steel.faults", "25").split(","));

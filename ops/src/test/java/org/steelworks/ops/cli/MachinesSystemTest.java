@@ -12,13 +12,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LabControl;
 
-/** Machines that share nothing but a network train one model, whichever of them is lost. */
+/**
+ * Machines that share nothing but a network train one model, whichever of them is lost.
+ *
+ * <p>The short forms are {@link CampaignSystemTest} and {@link DrillCommandSystemTest}.
+ */
+@Tag("long")
 @Faults({14, 35})
 class MachinesSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -62,7 +68,7 @@ class MachinesSystemTest {
             lab.add();
             int second = lab.add();
             lab.add();
-            Path recipe = TinyRun.write(lab.folder(1).resolve("job"), 1_000_000);
+            Path recipe = TinyRun.write(lab.folder(1).resolve("job"), TinyRun.ENDLESS);
             Files.writeString(
                     recipe,
                     Files.readString(recipe)

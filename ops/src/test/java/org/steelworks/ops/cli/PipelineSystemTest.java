@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A job of several stages outlives its cluster, and ends in the bits of the same recipe trained by one command. */
+/** A job of several stages outlives its cluster, and ends in the bits of the same recipe trained by one command, with other workers. */
 @Timeout(400)
 class PipelineSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -60,7 +60,7 @@ class PipelineSystemTest {
                 stages:
                   - kind: sft
                     model: {init: model}
-                    data: {train: [{path: chat.jsonl}]}
+                    data: {train: [{path: chat.jsonl}], packing: apart}
                     train: {steps: 5, global_batch: 4, micro_batch: 2, precision: fp32}
                   - dpo.yaml
                   - kind: eval
@@ -71,7 +71,7 @@ class PipelineSystemTest {
     @Test
     void itsStagesGoOnWhereTheClusterWasKilled() throws Exception {
         Path recipe = recipe();
-        CliRun alone = CliRun.of("train", recipe, "--dir", dir.resolve("alone"), "--workers", 1);
+        CliRun alone = CliRun.of("train", recipe, "--dir", dir.resolve("alone"), "--workers", 2);
         assertThat(alone.exitCode()).as(alone.err()).isZero();
         assertThat(alone.out()).contains("cmmlu");
 

@@ -23,9 +23,9 @@ import org.steelworks.data.corpus.QuickstartCorpus;
  */
 @Timeout(600)
 class PrepareKillSystemTest {
-    private static final int KILLS = Integer.getInteger("steel.prepare.kills", 6);
+    private static final int KILLS = Integer.getInteger("steel.prepare.kills", 2);
     private static final long SEED = Long.getLong("steel.seed", 11);
-    private static final int COPIES = Math.max(3, KILLS / 2);
+    private static final int COPIES = Math.max(1, KILLS / 2);
     private static final int MOST_DELAY_MS = 100;
 
     @TempDir

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,11 +23,15 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 /**
  * A cluster is ended by SIGTERM at seeded random moments, while it starts, forms, trains or saves, and started again: nothing
  * is trained twice, and the run has the bits of one that was left alone. {@code -Dsteel.restarts=N} for more of them.
+ *
+ * <p>The short forms, with one end each, are {@link TrainSystemTest} and {@link ClusterCommandsSystemTest}.
  */
+@Tag("long")
 @Timeout(1800)
 class RestartSystemTest {
     private static final int RESTARTS = Integer.getInteger("steel.restarts", 3);
-    private static final int STEPS = 200 + 100 * RESTARTS;
+    /** That the last life adds. */
+    private static final int LAST_STEPS = 30;
     /** A life's longest time until its end is asked for, milliseconds. */
     private static final int LONGEST_LIFE_MS = 8_000;
 
@@ -43,9 +48,8 @@ class RestartSystemTest {
     @Test
     void shouldTrainNoStepTwiceHoweverOftenItsClusterIsEndedAndStartedAgain() throws Exception {
         port = FreePort.find();
-        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
-        CliRun calm = CliRun.of("train", recipe, "--dir", dir.resolve("calm"), "--workers", 1);
-        assertThat(calm.exitCode()).as(calm.err()).isZero();
+        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), TinyRun.ENDLESS);
+        TrainedRun trained = new TrainedRun(run());
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 7));
         String job = null;
         Process cluster = up();
@@ -65,15 +69,22 @@ class RestartSystemTest {
                 cluster = up();
             }
             String id = job;
+            long before = trained.steps();
+            Awaitility.await("the run goes on")
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() ->
+                            trained.steps() >= before + LAST_STEPS && state(id).equals("running"));
+            assertThat(steel("stop", id).exitCode()).isZero();
             Awaitility.await("the end of the run")
                     .atMost(Duration.ofMinutes(2))
                     .pollInterval(Duration.ofMillis(200))
-                    .until(() -> state(id), "succeeded"::equals);
+                    .until(() -> state(id), "stopped"::equals);
         } finally {
             cluster.destroyForcibly().waitFor();
         }
-        new TrainedRun(run()).assertSameAs(new TrainedRun(dir.resolve("calm")), STEPS);
-        assertNoStepBack();
+        int steps = (int) trained.steps();
+        trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+        assertNoStepBack(steps);
     }
 
     private static final List<String> FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
@@ -131,7 +142,7 @@ class RestartSystemTest {
     }
 
     /** No generation began before the step that the one before had reached. */
-    private void assertNoStepBack() throws IOException {
+    private void assertNoStepBack(int steps) throws IOException {
         long reached = 0;
         for (String line : Files.readAllLines(run().resolve("events.jsonl"))) {
             JsonNode event = JSON.readTree(line);
@@ -141,6 +152,6 @@ class RestartSystemTest {
                 reached = event.path("step").asLong();
             }
         }
-        assertThat(reached).isEqualTo(STEPS);
+        assertThat(reached).isEqualTo(steps);
     }
 }

@@ -15,13 +15,19 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.data.Offset;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.process.WorkerProcesses;
 
-/** The bits promise for runs that learn from examples, pairs and rewards, whoever computes and whoever is killed. */
+/**
+ * The bits promise for runs that learn from examples, pairs and rewards, whoever computes and whoever is killed.
+ *
+ * <p>The short forms are {@link PipelineSystemTest} for examples and pairs, and {@link RewardSystemTest}.
+ */
+@Tag("long")
 @Timeout(1800)
 class TuningSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();

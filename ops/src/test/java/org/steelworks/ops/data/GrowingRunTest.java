@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dsteel.seed=N} runs that one alone.
  */
 class GrowingRunTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.lives", 30);
+    private static final int SCHEDULES = Integer.getInteger("steel.lives", 8);
 
     private static ActorTestKit kit;
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
@@ -21,9 +22,12 @@ import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;
 
 /**
- * Three control nodes whose network fails: afterwards they are one cluster again, by themselves. Needs root. The long form is
- * {@code -Dsteel.flaps=30}.
+ * Three control nodes whose network fails: afterwards they are one cluster again, by themselves. Needs root. With
+ * {@code -Dsteel.flaps=30} the link flaps for longer, and then all three are cut off.
+ *
+ * <p>The short form, within one process, is {@code NodeTest}.
  */
+@Tag("long")
 @Faults({38, 39})
 class SplitSystemTest {
     private static final int FLAPS = Integer.getInteger("steel.flaps", 1);

@@ -1,0 +1,41 @@
+package org.steelworks.ops.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What the ordinary run leaves out is run by {@code steel test --long}: no test is run by neither. */
+class LongTestsTest {
+    private static final Path HOME = Path.of("..");
+    private static final Pattern LONG = Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$");
+
+    @Test
+    void shouldListEveryTestThatIsTaggedLongAndNoneThatIsGone() throws IOException {
+        List<String> listed = Files.readAllLines(HOME.resolve(".ci/long-tests")).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .map(line -> line.split(" +"))
+                .map(words -> words[0] + " " + words[1] + ".java")
+                .toList();
+        List<String> all = new ArrayList<>();
+        List<String> tagged = new ArrayList<>();
+        for (String module : List.of("cluster-core", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
+            try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    all.add(module + " " + file.getFileName());
+                    if (LONG.matcher(Files.readString(file)).find()) {
+                        tagged.add(module + " " + file.getFileName());
+                    }
+                }
+            }
+        }
+
+        assertThat(listed).containsAll(tagged).isSubsetOf(all);
+    }
+}
