@@ -84,12 +84,12 @@ class RunFeederActorTest {
         }
 
         Node withShards() throws IOException {
-            ShardFiles.counting(copy().resolve("data/a.bin"), TokenType.UINT16, 0, 20 * BLOCK);
+            writeShards(name);
             return this;
         }
 
         Node withMore() throws IOException {
-            ShardFiles.counting(copy().resolve("more/b.bin"), TokenType.UINT16, 500, 12 * BLOCK);
+            writeMore(name);
             return this;
         }
 
@@ -102,6 +102,21 @@ class RunFeederActorTest {
             agent.close();
             driver.close();
         }
+    }
+
+    private void writeShards(String node) throws IOException {
+        ShardFiles.counting(folder.resolve(node).resolve("data/a.bin"), TokenType.UINT16, 0, 20 * BLOCK);
+    }
+
+    private void writeMore(String node) throws IOException {
+        ShardFiles.counting(folder.resolve(node).resolve("more/b.bin"), TokenType.UINT16, 500, 12 * BLOCK);
+    }
+
+    /** A data node that comes while a feeder runs. It is asked at once, so all its shards are there before. */
+    private Node joins(String name) throws IOException {
+        writeShards(name);
+        writeMore(name);
+        return new Node(name, true);
     }
 
     /** A feeder that starts sooner would not know of the host. */
@@ -397,7 +412,7 @@ class RunFeederActorTest {
         }
         assertThat(trained).doesNotHaveDuplicates().hasSize(32).isEqualTo(undisturbed(other, ledger, 8, more));
 
-        Node late = new Node("data-9", true).withShards().withMore();
+        Node late = joins("data-9");
         other.lose();
         assertThat(nodeOf(next(RunFeeder.Moved.class).source())).isSameAs(late);
     }
@@ -416,7 +431,7 @@ class RunFeederActorTest {
         Endpoint paused = new Endpoint("data-0", 3, "127.0.0.1:9");
         asked.replyTo().tell(new ShardSupervisor.Opened(RUN, "data-0", listing(withShards), paused, supervisor.ref()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
-        Node data = new Node("data-1", true).withShards();
+        Node data = joins("data-1");
 
         for (int ping = 0; ping < 4; ping++) {
             supervisor.expectMessageClass(ShardSupervisor.Ping.class, PATIENCE);
@@ -446,7 +461,7 @@ class RunFeederActorTest {
         Endpoint feeds = new Endpoint("data-0", 3, "127.0.0.1:9");
         asked.replyTo().tell(new ShardSupervisor.Opened(RUN, "data-0", listing(aside), feeds, supervisor.ref()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(feeds);
-        new Node("data-1", true).withShards().withMore();
+        joins("data-1");
         ShardRequest.Added more =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
 
