@@ -123,6 +123,8 @@ Runs the tests of the project, long ones in their short form. With --goldens als
     ensure_postgresql
     ensure_bubblewrap
     ensure_ssh
+    # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
+    export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
     mkdir -p "$state"
     log=$state/test.log
     : >"$log"

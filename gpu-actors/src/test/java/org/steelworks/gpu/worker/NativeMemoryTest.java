@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
  * through them count, because single readings move with the compiler of the JVM. Its heap is of fixed size and touched at the
  * start, so that only memory outside of it can grow. Resident memory alone would not show a small leak: that
  * fills what the allocator had free.
+ *
+ * <p>The short form is {@code TrainingPassTest}, which counts the tensors that a pass leaves open.
  */
+@Tag("long")
 @Timeout(600)
 class NativeMemoryTest {
     private static final int EVERY = 20;

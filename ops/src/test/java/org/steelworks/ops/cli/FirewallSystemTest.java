@@ -6,11 +6,17 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** A firewall lets the control link of a machine through, and not its data plane. */
+/**
+ * A firewall lets the control link of a machine through, and not its data plane.
+ *
+ * <p>The short forms, without a lab, are {@code LinkWatchTest} and {@code SlotTableTest}.
+ */
+@Tag("long")
 @Faults(42)
 class FirewallSystemTest {
     @TempDir

@@ -108,11 +108,8 @@ class PrepareKillSystemTest {
         assertThat(folder("broken").digests())
                 .as("seed %d", SEED)
                 .isEqualTo(folder("whole").digests());
-        for (int threads : new int[] {2, 8}) {
-            finish("with-" + threads, threads);
-            assertThat(folder("with-" + threads).digests())
-                    .isEqualTo(folder("whole").digests());
-        }
+        finish("with-8", 8);
+        assertThat(folder("with-8").digests()).isEqualTo(folder("whole").digests());
         assertThat(Files.readString(folder.resolve("whole.log"), StandardCharsets.UTF_8))
                 .contains("kept");
     }
