@@ -7,11 +7,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real member processes; each checks that what it has in the end is the mean of all gradients. */
+/**
+ * Real member processes; each checks that what it has in the end is the mean of all gradients.
+ *
+ * <p>The short form, a bench in which two workers exchange gradients, is {@link TrainBenchSystemTest}.
+ */
+@Tag("long")
 class ExchangeBenchSystemTest {
     @TempDir
     private Path dir;

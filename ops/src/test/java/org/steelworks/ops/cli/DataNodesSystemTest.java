@@ -224,7 +224,9 @@ class DataNodesSystemTest {
                         folder(out).unitsDone() >= units || state(cluster, id).matches("succeeded|failed"));
     }
 
+    /** The short forms are in {@code DataNodesActorTest} and {@code PrepareRunActorTest}. */
     @Test
+    @Tag("long")
     void shouldStopResumeAndWaitForItsOnlyNode() throws Exception {
         String out = "stopped";
         try (NodeProcesses cluster = started(out, List.of())) {

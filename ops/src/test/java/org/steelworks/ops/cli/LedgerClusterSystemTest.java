@@ -13,12 +13,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.evaluation.EvalMain;
 
-/** {@code ledger verify} of a cluster's job: two processes compute its steps again. */
+/**
+ * {@code ledger verify} of a cluster's job: two processes compute its steps again.
+ *
+ * <p>The short form, on one device, is {@link LedgerCommandSystemTest}.
+ */
+@Tag("long")
 @Timeout(900)
 class LedgerClusterSystemTest {
     private static final int STEPS = 100;
