@@ -73,7 +73,10 @@ public final class WorkerProtocol {
     /** It cannot take part. */
     public record Refused(RunId run, Member member, String reason) implements FromWorker {}
 
-    /** The control link works, and its data plane does not: it cannot take part until that is mended. */
+    /**
+     * The control link works, and its data plane does not: it cannot take part until that is mended. Ahead of Stopped it is said after a
+     * short wait already, and counts only where the generation ends because somebody was late.
+     */
     public record Unreached(RunId run, Member member, String reason) implements FromWorker {}
 
     /** Answer to Stop. */

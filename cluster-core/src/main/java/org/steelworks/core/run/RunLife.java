@@ -283,7 +283,8 @@ final class RunLife implements CoordinatorPort {
             refuse(slot, refused.member(), refused.reason());
         } else if (message instanceof WorkerProtocol.Unreached unreached
                 && unreached.run().equals(run)
-                && unreached.member().equals(slots.memberOf(slot))) {
+                && unreached.member().equals(slots.memberOf(slot))
+                && !machine.stopsInTime()) {
             keepOut(slot, unreached.member(), unreached.reason());
         } else if (message instanceof WorkerProtocol.Stopped stopped
                 && stopped.run().equals(run)) {

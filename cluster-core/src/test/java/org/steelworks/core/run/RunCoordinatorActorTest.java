@@ -229,6 +229,23 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    void shouldKeepAWorkerOutForItsLinksOnlyWhereAStepWasLate() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        ScriptedWorker slow = worker(FINGERPRINT);
+        slow.unreached = "nothing arrives";
+        awaitRunning(1);
+
+        coordinator.tell(new RunCoordinator.DataWait());
+        assertThat(awaitRunning(2).members()).hasSize(2);
+
+        slow.complain();
+        assertThat(awaitRunning(3).members())
+                .containsExactly(new Member(workers.get(0).id(), 1));
+        await().atMost(DEADLINE).until(() -> slow.heard.contains("release: nothing arrives"));
+    }
+
+    @Test
     void shouldTakeAddedDataInBetweenTwoSteps() {
         launch(2, 1);
         worker(FINGERPRINT);

@@ -43,6 +43,8 @@ final class ScriptedWorker {
 
     private record Doubt() {}
 
+    private record Complain() {}
+
     private final WorkerId id;
     private final Fingerprint fingerprint;
     private final int buckets;
@@ -58,6 +60,9 @@ final class ScriptedWorker {
     private long decidedIn;
     private long enteredIn;
     volatile Endpoint feed;
+    /** What it says of its links when it is stopped, or null. */
+    volatile String unreached;
+
     private long advanceTo;
     private final TreeMap<Long, Decision> unrecorded = new TreeMap<>();
 
@@ -100,6 +105,11 @@ final class ScriptedWorker {
         ref.tell(new Doubt());
     }
 
+    /** Says that its step is overdue. */
+    void complain() {
+        ref.tell(new Complain());
+    }
+
     /** Its machine is taken away. */
     void leave(ActorTestKit kit) {
         kit.stop(ref);
@@ -119,6 +129,10 @@ final class ScriptedWorker {
                 .onMessage(Die.class, die -> onDie())
                 .onMessage(Doubt.class, doubt -> {
                     notice(new StepNotice.Differs(plan.generation().number(), decided, 0, 0));
+                    return Behaviors.same();
+                })
+                .onMessage(Complain.class, complain -> {
+                    notice(new StepNotice.Overdue(plan.generation().number(), decided + 1, List.of()));
                     return Behaviors.same();
                 })
                 .onSignal(Terminated.class, gone -> {
@@ -199,6 +213,9 @@ final class ScriptedWorker {
             return Behaviors.same();
         }
         if (deliver.message() instanceof WorkerProtocol.Stop stop) {
+            if (unreached != null && plan != null && plan.generation().number() <= stop.number()) {
+                tell(new WorkerProtocol.Unreached(setup.run(), member(), unreached));
+            }
             tell(new WorkerProtocol.Stopped(setup.run(), member(), stop.number(), report()));
             if (plan != null && plan.generation().number() <= stop.number()) {
                 plan = null;

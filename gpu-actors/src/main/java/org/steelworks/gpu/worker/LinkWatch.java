@@ -11,7 +11,7 @@ import org.steelworks.core.aeron.Endpoint;
 final class LinkWatch {
     /** A stream is open within a fraction of a second; on an overloaded machine more than 15 s were seen. */
     static final long WITHIN_NS = 30_000_000_000L;
-    /** The same where the generation ends already, since nobody has the member's frames: its process is about to be ended. */
+    /** The same where the generation ends: that may be for want of the member's frames, and its process is about to be ended then. */
     static final long WITHIN_AT_STOP_NS = 3_000_000_000L;
     /** Longer pauses between two looks are this process's own, in which nothing could arrive. */
     private static final long LONGEST_LOOK_NS = 100_000_000L;
@@ -20,6 +20,7 @@ final class LinkWatch {
     private Endpoint feed;
     private boolean worked;
     private boolean arrives;
+    private boolean stopped;
     private long waitedNs;
     private long lookedNs;
 
@@ -34,6 +35,7 @@ final class LinkWatch {
             waitedNs = 0;
         }
         lookedNs = nowNs;
+        stopped = false;
     }
 
     /**
@@ -51,11 +53,25 @@ final class LinkWatch {
     }
 
     /** Why the member cannot take part, after so long without a link that it needs; empty while it may. Said once for each such time. */
-    String refusal(long withinNs) {
-        if (waitedNs < withinNs) {
+    String refusal() {
+        if (waitedNs < WITHIN_NS) {
             return "";
         }
         waitedNs = 0;
+        return blocked();
+    }
+
+    /**
+     * The generation ends. Gives what may be wrong, or nothing, once for each generation. The coordinator knows whether somebody held
+     * the run up, and passes over it otherwise: so the wait goes on.
+     */
+    String stop() {
+        boolean first = !stopped;
+        stopped = true;
+        return first && waitedNs >= WITHIN_AT_STOP_NS ? blocked() : "";
+    }
+
+    private String blocked() {
         return arrives ? blocked(feed, own) : blocked(own, feed);
     }
 

@@ -159,7 +159,7 @@ final class StepEngine implements StepPort {
 
     void stop(long number) {
         if (number >= machine.generation()) {
-            tellOfLinks(LinkWatch.WITHIN_AT_STOP_NS);
+            tellOfLinks(links.stop());
         }
         voice.say(new WorkerProtocol.Stopped(setup.run(), self, number, machine.onStop(number)));
     }
@@ -238,11 +238,10 @@ final class StepEngine implements StepPort {
         }
         machine.onTick(nowNs);
         links.look(plane.isReached(), plane.connected(FEED), nowNs);
-        tellOfLinks(LinkWatch.WITHIN_NS);
+        tellOfLinks(links.refusal());
     }
 
-    private void tellOfLinks(long withinNs) {
-        String refusal = links.refusal(withinNs);
+    private void tellOfLinks(String refusal) {
         if (!refusal.isEmpty()) {
             voice.say(new WorkerProtocol.Unreached(setup.run(), self, refusal));
         }

@@ -28,7 +28,7 @@ class LinkWatchTest {
     }
 
     private String refusal() {
-        return links.refusal(LinkWatch.WITHIN_NS);
+        return links.refusal();
     }
 
     @Test
@@ -51,6 +51,20 @@ class LinkWatchTest {
     }
 
     @Test
+    void shouldSaySoonerWhenAGenerationEndsAndGoOnWaiting() {
+        pass(LinkWatch.WITHIN_AT_STOP_NS - TICK_NS, true, false);
+        assertThat(links.stop()).isEmpty();
+
+        links.enter(FEED, nowNs);
+        pass(TICK_NS, true, false);
+        assertThat(links.stop()).startsWith("nothing arrives at UDP port 7710");
+        assertThat(links.stop()).as("a Stop that is sent again").isEmpty();
+
+        pass(LinkWatch.WITHIN_NS - LinkWatch.WITHIN_AT_STOP_NS, true, false);
+        assertThat(refusal()).isNotEmpty();
+    }
+
+    @Test
     void shouldLeaveLinksThatWorkedOnceToOverdueSteps() {
         pass(TICK_NS, true, true);
         pass(10 * LinkWatch.WITHIN_NS, false, false);
@@ -68,7 +82,7 @@ class LinkWatchTest {
             alone.look(false, false, i * TICK_NS);
         }
 
-        assertThat(alone.refusal(LinkWatch.WITHIN_NS)).isEmpty();
+        assertThat(alone.stop()).isEmpty();
     }
 
     @Test

@@ -102,6 +102,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private int starts;
     private String killedBecause = "";
     private String lastFailure = "";
+    /** What the process said last of links that do not open, or null. It is a failure once a run lets the slot go for it. */
+    private String linkTrouble;
+
     private Instant lastProgress;
     private boolean offered;
     private boolean fetching;
@@ -358,9 +361,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             timers.cancel(ENTER_TIMER);
         }
         if (said.message() instanceof WorkerProtocol.Unreached unreached) {
-            lastFailure = unreached.reason();
-            getContext().getLog().warn("worker {}: {}", worker, lastFailure);
-            changed();
+            linkTrouble = unreached.reason();
         }
         if (said.message() instanceof WorkerProtocol.Saved part && claim.isFromElsewhere()) {
             getContext().pipeToSelf(copies.send(part), (done, failure) -> new Sent(part, failure));
@@ -448,7 +449,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 kill(expel.reason());
             }
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
-            if (generation == 0) {
+            if (release.reason().equals(linkTrouble)) {
+                lastFailure = linkTrouble;
+                takesNoPart(release.run(), linkTrouble);
+            } else if (generation == 0) {
                 takesNoPart(release.run(), release.reason());
             }
             leave(release.reason());

@@ -120,6 +120,8 @@ public final class CoordinatorMachine {
     private long lossNs = -1;
     /** Whether a member may be at fault for why the generation changes. */
     private boolean blaming;
+    /** Whether it changes because a step or a member was late. */
+    private boolean someoneLate;
 
     private int rotation;
     private long skipStep = -1;
@@ -424,6 +426,7 @@ public final class CoordinatorMachine {
 
     private void change(String why, long nowNs) {
         reason = why;
+        someoneLate = false;
         joining = "";
         round.begin();
         complaints.clear();
@@ -441,6 +444,16 @@ public final class CoordinatorMachine {
         for (Member member : registered) {
             expect(member);
         }
+    }
+
+    private void changeForLateness(String why, long nowNs) {
+        change(why, nowNs);
+        someoneLate = true;
+    }
+
+    /** Whether members are being stopped though none of them was late: links that are not open yet may just be slow to open. */
+    public boolean stopsInTime() {
+        return phase == Phase.STOPPING && !someoneLate;
     }
 
     private void expect(Member member) {
@@ -834,7 +847,7 @@ public final class CoordinatorMachine {
         }
         silent().ifPresent(member -> expel(member, "no other member has its frames of step " + complaints.step()));
         complaints.endRound();
-        change("step " + complaints.step() + " did not end in time", nowNs);
+        changeForLateness("step " + complaints.step() + " did not end in time", nowNs);
     }
 
     private void onNonFinite(StepNotice.NonFinite said, long nowNs) {
@@ -971,7 +984,8 @@ public final class CoordinatorMachine {
             if (late.size() == members()) {
                 patience.allLate();
             }
-            change("not ready in time: " + late.stream().map(Member::worker).toList(), nowNs);
+            changeForLateness(
+                    "not ready in time: " + late.stream().map(Member::worker).toList(), nowNs);
             return;
         }
         if (!leavesOutWhoHangs(nowNs) && nowNs - lastSendNs >= RESEND_NS) {
