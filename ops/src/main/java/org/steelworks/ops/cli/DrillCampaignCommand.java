@@ -109,6 +109,22 @@ final class DrillCampaignCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
         Files.createDirectories(dir);
+        Disturbed run = inLab(plan, err);
+        err.println("Training the same " + run.steps() + " steps without faults");
+        err.flush();
+        CampaignReport report = report(run);
+        report.write(dir);
+        spec.commandLine().getOut().println(dir.resolve("campaign.html"));
+        err.println((report.exact() ? "Exact" : "NOT EXACT") + ": " + plan.size()
+                + (plan.size() == 1 ? " fault, " : " faults, ") + report.steps() + " steps, effective time "
+                + Math.round(100 * report.time().effective()) + " %");
+        return report.exact() ? 0 : CommandFailure.FAILED;
+    }
+
+    private record Disturbed(Path dir, Path recipe, long steps, Outcome outcome) {}
+
+    /** The lab ends with its run, and leaves the processors to the calm one. */
+    private Disturbed inLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
         try (LabCluster lab = new LabCluster(dir.resolve("lab"), launcher(), 1)) {
             for (int i = 0; i < machines; i++) {
                 lab.add();
@@ -139,12 +155,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
             Outcome outcome = suffer(lab, campaign, plan, steps, warm);
             stop(client, job);
             steps.look(campaign.now());
-            CampaignReport report = report(run, recipe, steps.last(), outcome);
-            report.write(dir);
-            spec.commandLine().getOut().println(dir.resolve("campaign.html"));
-            err.println((report.exact() ? "Exact" : "NOT EXACT") + ": " + plan.size() + " faults, " + report.steps()
-                    + " steps, effective time " + Math.round(100 * report.time().effective()) + " %");
-            return report.exact() ? 0 : CommandFailure.FAILED;
+            return new Disturbed(run, recipe, steps.last(), outcome);
         }
     }
 
@@ -232,11 +243,13 @@ final class DrillCampaignCommand implements Callable<Integer> {
     }
 
     /** Trains as many steps again, alone and undisturbed. */
-    private CampaignReport report(Path run, Path recipe, long last, Outcome outcome)
-            throws IOException, InterruptedException {
+    private CampaignReport report(Disturbed disturbed) throws IOException, InterruptedException {
+        Path run = disturbed.dir();
+        long last = disturbed.steps();
+        Outcome outcome = disturbed.outcome();
         Path calm = dir.resolve("calm");
         List<String> command = new ArrayList<>(launcher());
-        command.addAll(List.of("train", recipe.toString(), "--dir", calm.toString(), "--workers", "1"));
+        command.addAll(List.of("train", disturbed.recipe().toString(), "--dir", calm.toString(), "--workers", "1"));
         command.addAll(List.of("--set", "train.steps=" + last));
         Process train = new ProcessBuilder(command)
                 .redirectErrorStream(true)
