@@ -44,8 +44,10 @@ import org.steelworks.ops.copy.CopyProtocol.ToHost;
  */
 public final class RunCopies {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
-    /** A part of a checkpoint is larger than an answer, and its disk may be slow. */
-    private static final Duration STORED_WITHIN = Duration.ofMinutes(30);
+    /** Time without a byte after which a transfer has failed. A disk that flushes its cache may block writers for minutes. */
+    private static final Duration STALL = Duration.ofMinutes(10);
+    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link StallLimit} ended. */
+    private static final Duration LONGEST_ASK = Duration.ofDays(30);
 
     private final ActorSystem<?> system;
     private final Path dir;
@@ -162,6 +164,7 @@ public final class RunCopies {
                     require(content.failure());
                     return content.content()
                             .getSource()
+                            .idleTimeout(STALL)
                             .runWith(FileIO.toPath(to.resolve(name)), system)
                             .thenAccept(written -> {
                                 if (written.count() != content.bytes()) {
@@ -178,15 +181,15 @@ public final class RunCopies {
         String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
         Path file = checkpoints(saved.run()).resolve(name);
         return host(saved.run())
-                .thenCompose(host -> AskPattern.<ToHost, Stored>ask(
-                        host,
-                        reply -> new Store(
-                                name,
-                                saved.fileBytes(),
-                                FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES).runWith(StreamRefs.sourceRef(), system),
-                                reply),
-                        STORED_WITHIN,
-                        system.scheduler()))
+                .thenCompose(host -> StallLimit.upload(
+                        FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES),
+                        STALL,
+                        bytes -> AskPattern.<ToHost, Stored>ask(
+                                host,
+                                reply -> new Store(
+                                        name, saved.fileBytes(), bytes.runWith(StreamRefs.sourceRef(), system), reply),
+                                LONGEST_ASK,
+                                system.scheduler())))
                 .thenApply(stored -> {
                     require(stored.failure());
                     try {

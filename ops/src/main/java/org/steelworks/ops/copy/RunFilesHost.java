@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -43,8 +44,6 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
 
     private record Asked(ToHost message) implements Command {}
 
-    private record Written(Path part, Path file, Store asked, IOResult result, Throwable failure) implements Command {}
-
     private final Path checkpoints;
     /** Null where the run begins with weights of its seed. */
     private final Path init;
@@ -65,10 +64,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
 
     @Override
     public Receive<Command> createReceive() {
-        return newReceiveBuilder()
-                .onMessage(Asked.class, this::onAsked)
-                .onMessage(Written.class, this::onWritten)
-                .build();
+        return newReceiveBuilder().onMessage(Asked.class, this::onAsked).build();
     }
 
     private Behavior<Command> onAsked(Asked asked) {
@@ -114,34 +110,33 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
             Path file = resolve(Place.CHECKPOINTS, asked.file());
             Files.createDirectories(file.getParent());
             Path part = file.resolveSibling(file.getFileName() + UNFINISHED);
-            getContext()
-                    .pipeToSelf(
-                            asked.content()
-                                    .getSource()
-                                    .runWith(FileIO.toPath(part), getContext().getSystem()),
-                            (result, failure) -> new Written(part, file, asked, result, failure));
+            // not on this actor: it must answer other nodes while a large file is forced to disk
+            asked.content()
+                    .getSource()
+                    .runWith(FileIO.toPath(part), getContext().getSystem())
+                    .handleAsync(
+                            (result, failure) -> failure == null
+                                    ? publish(part, file, asked.bytes(), result)
+                                    : new Stored(failure.toString()),
+                            getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking()))
+                    .thenAccept(asked.replyTo()::tell);
         } catch (IOException e) {
             asked.replyTo().tell(new Stored(reason(e)));
         }
     }
 
-    private Behavior<Command> onWritten(Written written) {
-        try {
-            if (written.failure() != null) {
-                throw new IOException(written.failure());
-            }
-            if (written.result().count() != written.asked().bytes()) {
-                throw new IOException(
-                        written.result().count() + " of " + written.asked().bytes() + " bytes arrived");
-            }
-            force(written.part(), StandardOpenOption.WRITE);
-            Files.move(written.part(), written.file(), StandardCopyOption.ATOMIC_MOVE);
-            force(written.file().getParent(), StandardOpenOption.READ);
-            written.asked().replyTo().tell(new Stored(""));
-        } catch (IOException e) {
-            written.asked().replyTo().tell(new Stored(reason(e)));
+    private static Stored publish(Path part, Path file, long bytes, IOResult written) {
+        if (written.count() != bytes) {
+            return new Stored(written.count() + " of " + bytes + " bytes arrived");
         }
-        return this;
+        try {
+            force(part, StandardOpenOption.WRITE);
+            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            force(file.getParent(), StandardOpenOption.READ);
+            return new Stored("");
+        } catch (IOException e) {
+            return new Stored(reason(e));
+        }
     }
 
     private static void force(Path path, StandardOpenOption mode) throws IOException {

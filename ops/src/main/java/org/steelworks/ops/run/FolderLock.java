@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
@@ -80,6 +81,22 @@ public final class FolderLock implements Closeable {
     /** Folders that this process has taken, or is about to. */
     public static List<Path> held() {
         return OURS.stream().map(Path::getParent).toList();
+    }
+
+    /** Whether a live process, this one included, has the folder. Needs no right to write. */
+    static boolean isTaken(Path dir) throws IOException {
+        Path file = dir.toRealPath().resolve(FILE);
+        if (!Files.exists(file)) {
+            return false;
+        }
+        if (!OURS.add(file)) {
+            return true;
+        }
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+        } finally {
+            OURS.remove(file);
+        }
     }
 
     private static FolderLock open(Path dir, long fence, long waitNs, String refusal) throws IOException {

@@ -28,7 +28,11 @@ public final class RunEnd {
             }
         }
         JsonNode last = lastEvent(run.resolve(EventFile.FILE));
-        return RunEndRule.why(last.path("type").asText(), last.path("reason").asText(), Duration.between(heard, now));
+        Duration silence = Duration.between(heard, now);
+        // asked only after a long silence, because the question holds the lock for a moment
+        boolean alive = silence.compareTo(RunEndRule.SILENCE) >= 0 && FolderLock.isTaken(run);
+        return RunEndRule.why(
+                last.path("type").asText(), last.path("reason").asText(), alive ? Duration.ZERO : silence);
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {

@@ -6,7 +6,7 @@ import org.steelworks.core.run.machine.CoordinatorMachine;
 
 /** Whether a run has ended, by the files in its folder. */
 final class RunEndRule {
-    /** A step or a validation takes less; one whose processes were all killed says nothing any more. */
+    /** Time that a run without a coordinator has to be resumed. */
     static final Duration SILENCE = Duration.ofMinutes(10);
 
     private RunEndRule() {}
@@ -16,7 +16,7 @@ final class RunEndRule {
      *
      * @param type of its last event, or empty
      * @param reason of that event
-     * @param silence since it last wrote a step or an event
+     * @param silence since its last sign of life: a step, an event, or a coordinator that holds its folder
      */
     static Optional<String> why(String type, String reason, Duration silence) {
         boolean suspended = reason.equals(CoordinatorMachine.SUSPENDED);

@@ -36,6 +36,7 @@ final class ServeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServeServer.class);
     private static final long MOST_BODY = 16 << 20;
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration IDLE = Duration.ofMinutes(10);
     private static final Duration LAST_ANSWERS = Duration.ofSeconds(30);
     /** In the counts: the client left before its answer. Web servers have this number for it. */
     private static final int CLIENT_LEFT = 499;
@@ -98,7 +99,7 @@ final class ServeServer implements AutoCloseable {
                             done.whenComplete((finished, failure) -> client.leave());
                             return nothing;
                         })
-                        .mapAsync(ServeSystemSettings.SIDE_BY_SIDE, request -> answer(request, client)),
+                        .via(IdleConnection.handler(request -> answer(request, client), IDLE, materializer)),
                 materializer);
     }
 

@@ -12,7 +12,7 @@ public final class ServeSystemSettings {
 
     private ServeSystemSettings() {}
 
-    /** An answer may take as long as it takes. */
+    /** An answer may take any time. {@link IdleConnection} closes connections that are not in use. */
     static Config config() {
         return ConfigFactory.parseMap(Map.of(
                         "pekko.actor.provider", "local",
@@ -21,7 +21,7 @@ public final class ServeSystemSettings {
                         "pekko.log-dead-letters-during-shutdown", "off",
                         "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off",
                         "pekko.http.server.request-timeout", "infinite",
-                        "pekko.http.server.idle-timeout", "10 minutes",
+                        "pekko.http.server.idle-timeout", "infinite",
                         "pekko.http.server.pipelining-limit", SIDE_BY_SIDE,
                         "pekko.http.server.max-connections", 4096))
                 .withFallback(ConfigFactory.load().withoutPath("pekko.remote"));

@@ -19,6 +19,8 @@ final class LastWords {
     private final Deque<String> lines = new ArrayDeque<>();
     private final CountDownLatch ended = new CountDownLatch(1);
 
+    private long count;
+
     /** Reads a stream to its end. */
     Runnable of(InputStream stream) {
         return () -> {
@@ -35,10 +37,16 @@ final class LastWords {
     }
 
     private synchronized void add(String line) {
+        count++;
         lines.add(shortened(line));
         if (lines.size() > LINES) {
             lines.remove();
         }
+    }
+
+    /** Lines so far. */
+    synchronized long count() {
+        return count;
     }
 
     /** So far; of a program that just ended, all of them. */

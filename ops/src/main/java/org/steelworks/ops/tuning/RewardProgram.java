@@ -20,8 +20,11 @@ import org.steelworks.core.reward.RewardFailed;
  * line. What it says on standard error is kept for the message of its failure. One thread at a time.
  */
 final class RewardProgram implements AutoCloseable {
-    /** Time for one answer, the start of the program among it. */
+    /** Least time that the program may be silent while it owes an answer. A line on standard error starts the time again. */
     static final Duration LIMIT = Duration.ofMinutes(1);
+
+    /** The program may be silent this many times as long as its slowest answer took. */
+    private static final int SLOWEST_FACTOR = 10;
 
     private static final int TRIES = 3;
     private static final long BEAT_MS = 500;
@@ -40,6 +43,8 @@ final class RewardProgram implements AutoCloseable {
     private boolean proven;
     /** Whether it answers only once its input has ended. */
     private boolean readsToTheEnd;
+
+    private long slowestNs;
 
     RewardProgram(List<String> command, Duration limit) {
         this.command = command;
@@ -104,15 +109,26 @@ final class RewardProgram implements AutoCloseable {
         boolean last = readsToTheEnd;
         CompletableFuture<String> asked =
                 CompletableFuture.supplyAsync(() -> exchange(input, output, line, last), thread);
-        long endNs = System.nanoTime() + limit.toNanos();
+        long allowedNs = Math.max(limit.toNanos(), SLOWEST_FACTOR * slowestNs);
+        long askedNs = System.nanoTime();
+        long heardNs = askedNs;
+        long lines = lastWords.count();
         while (true) {
             try {
-                return asked.get(BEAT_MS, TimeUnit.MILLISECONDS);
+                String answer = asked.get(BEAT_MS, TimeUnit.MILLISECONDS);
+                slowestNs = Math.max(slowestNs, System.nanoTime() - askedNs);
+                return answer;
             } catch (TimeoutException e) {
                 tell(working);
-                if (System.nanoTime() - endNs > 0) {
+                if (lastWords.count() != lines) {
+                    lines = lastWords.count();
+                    heardNs = System.nanoTime();
+                } else if (System.nanoTime() - heardNs > allowedNs) {
                     readsToTheEnd = !readsToTheEnd;
-                    throw new IOException("it printed nothing within " + limit.toSeconds() + " s", e);
+                    throw new IOException(
+                            "it printed nothing within " + TimeUnit.NANOSECONDS.toSeconds(allowedNs)
+                                    + " s (a program that needs longer must write progress lines to standard error)",
+                            e);
                 }
             } catch (ExecutionException e) {
                 throw new IOException("it cannot be asked: " + e.getCause().getMessage(), e);

@@ -46,6 +46,17 @@ class RunEndTest {
                 .startsWith("its node ended");
     }
 
+    @Test
+    void aRunWithALiveCoordinatorMayTakeAnyTimeForAStep() throws IOException {
+        event("generation", "a worker joined");
+        Instant nextDay = Instant.now().plus(Duration.ofDays(1));
+        FolderLock coordinator = FolderLock.take(run, 1, 0);
+        assertThat(RunEnd.why(run, nextDay)).isEmpty();
+        coordinator.close();
+        assertThat(RunEnd.why(run, nextDay)).isPresent();
+        FolderLock.borrow(run).close();
+    }
+
     private void event(String type, String reason) throws IOException {
         Files.writeString(
                 run.resolve("events.jsonl"),

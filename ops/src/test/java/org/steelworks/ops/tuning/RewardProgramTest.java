@@ -33,6 +33,21 @@ class RewardProgramTest {
         return new RewardProgram(List.of("sh", file.toString()), limit);
     }
 
+    @Test
+    void progressLinesAndEarlierAnswersExtendTheLimit() throws IOException {
+        String script =
+                """
+                echo start >> LOG
+                read line; for i in 1 2 3 4 5 6; do echo loading >&2; sleep 0.3; done; echo 1
+                read line; sleep 1.8; echo 2
+                """;
+        try (RewardProgram program = program(script, SOON)) {
+            assertThat(program.reward("a", RewardProgramTest::nothing)).isEqualTo(1);
+            assertThat(program.reward("b", RewardProgramTest::nothing)).isEqualTo(2);
+        }
+        assertThat(starts()).isEqualTo(1);
+    }
+
     private long starts() throws IOException {
         return Files.readAllLines(dir.resolve("starts")).size();
     }

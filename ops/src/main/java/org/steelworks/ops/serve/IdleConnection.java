@@ -1,0 +1,80 @@
+package org.steelworks.ops.serve;
+
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.stream.KillSwitches;
+import org.apache.pekko.stream.Materializer;
+import org.apache.pekko.stream.SharedKillSwitch;
+import org.apache.pekko.stream.javadsl.Flow;
+import org.apache.pekko.util.ByteString;
+import scala.concurrent.duration.FiniteDuration;
+
+/**
+ * Closes one connection when it has had no open request for a time, or when its client has stopped reading a stream for that
+ * time. Pekko's own idle timeout counts bytes, so it would also end an answer that takes long to compute. Thread-safe.
+ */
+final class IdleConnection {
+    private final Duration limit;
+    private final Materializer materializer;
+    private final SharedKillSwitch close = KillSwitches.shared("idle-connection");
+
+    private int openRequests;
+    private boolean closed;
+    private Cancellable timer;
+
+    private IdleConnection(Duration limit, Materializer materializer) {
+        this.limit = limit;
+        this.materializer = materializer;
+    }
+
+    /** The handler of one new connection. The stages that {@code answer} returns must not fail. */
+    static Flow<HttpRequest, HttpResponse, NotUsed> handler(
+            Function<HttpRequest, CompletionStage<HttpResponse>> answer, Duration limit, Materializer materializer) {
+        IdleConnection connection = new IdleConnection(limit, materializer);
+        connection.count(0);
+        return Flow.of(HttpRequest.class)
+                .mapAsync(ServeSystemSettings.SIDE_BY_SIDE, request -> {
+                    connection.count(1);
+                    return answer.apply(request).thenApply(connection::watched);
+                })
+                .via(connection.close.flow())
+                .watchTermination((nothing, done) -> {
+                    done.whenComplete((finished, failure) -> connection.closed());
+                    return nothing;
+                });
+    }
+
+    private HttpResponse watched(HttpResponse response) {
+        if (!response.entity().isChunked()) {
+            count(-1);
+            return response;
+        }
+        return response.transformEntityDataBytes(
+                Flow.of(ByteString.class).backpressureTimeout(limit).watchTermination((nothing, done) -> {
+                    done.whenComplete((finished, failure) -> count(-1));
+                    return nothing;
+                }));
+    }
+
+    private synchronized void count(int change) {
+        openRequests += change;
+        if (timer != null) {
+            timer.cancel();
+        }
+        timer = openRequests == 0 && !closed
+                ? materializer.scheduleOnce(
+                        FiniteDuration.apply(limit.toNanos(), TimeUnit.NANOSECONDS), close::shutdown)
+                : null;
+    }
+
+    private synchronized void closed() {
+        closed = true;
+        count(0);
+    }
+}
