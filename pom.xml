@@ -59,7 +59,7 @@
     <steel.goldens/>
     <steel.test.forks>1</steel.test.forks>
     <surefire.groups/>
-    <surefire.excludedGroups>goldens,long</surefire.excludedGroups>
+    <surefire.excludedGroups>goldens,long,real</surefire.excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -257,7 +257,7 @@
       <!-- A test that is asked for by name runs even where it is tagged long. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
-      <properties><surefire.excludedGroups>goldens</surefire.excludedGroups></properties>
+      <properties><surefire.excludedGroups>goldens,real</surefire.excludedGroups></properties>
     </profile>
   </profiles>
 </project>

@@ -54,6 +54,13 @@ ensure_postgresql() {
     [ "$installed" -eq 0 ] || fail "installing PostgreSQL failed, see $state/postgresql.log; $advice"
 }
 
+# .ci/lint installs its tools into a virtual environment.
+ensure_venv() {
+    python3 -c 'import ensurepip, venv' 2>/dev/null && return
+    install_package python3-venv "the checks of Python and shell files need Python's venv" \
+        || fail "installing python3-venv failed, see $state/python3-venv.log; $advice"
+}
+
 run_tests() {
     goldens=
     mode=all
@@ -61,11 +68,15 @@ run_tests() {
     usage='usage: steel test [--goldens DIR] [arguments for Maven]
        steel test --quick [--since REV] [arguments for Maven]
        steel test --long [arguments for Maven]
+       steel test --real [arguments for Maven]
        steel test --fault N [arguments for Maven]
 Runs the tests of the project, long ones in their short form. With --goldens also those that compare with the reference files in DIR.
+Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
 --quick  takes less than 4 minutes once the project is compiled: first the tests of what differs from the last commit, or
          from REV, then of the other modules as far as the time reaches; no tests that start processes.
 --long   the long forms of the tests that have one (.ci/long-tests): hours.
+--real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
+         Takes less than 20 minutes on 2 cores.
 --fault  the tests of fault N of docs/faults.md.'
     while [ $# -gt 0 ]; do
         case $1 in
@@ -84,6 +95,10 @@ Runs the tests of the project, long ones in their short form. With --goldens als
                 ;;
             --long)
                 mode=long
+                shift
+                ;;
+            --real)
+                mode=real
                 shift
                 ;;
             --fault)
@@ -116,13 +131,16 @@ Runs the tests of the project, long ones in their short form. With --goldens als
         [ "$mode" = all ] || fail "--goldens does not go with --$mode" 2
         [ -d "$goldens" ] || fail "--goldens $goldens: there is no such folder" 4
         goldens=$(cd "$goldens" && pwd -P)
-        set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long "$@"
+        set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long,real "$@"
     fi
     need_maven
-    ensure_chromium
-    ensure_postgresql
-    ensure_bubblewrap
-    ensure_ssh
+    if [ "$mode" != real ]; then
+        ensure_chromium
+        ensure_postgresql
+        ensure_bubblewrap
+        ensure_ssh
+    fi
+    [ "$mode" != all ] || ensure_venv
     # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
     mkdir -p "$state"
@@ -133,7 +151,14 @@ Runs the tests of the project, long ones in their short form. With --goldens als
     started=$(date +%s)
     case $mode in
         # many tests wait more than they compute, and most compute on one core
-        all) maven_tests -Dsteel.test.forks=2 "$@" verify ;;
+        all)
+            "$home/.ci/lint" >"$state/lint.out" 2>&1 || result=1
+            cat "$state/lint.out"
+            maven_tests -Dsteel.test.forks=2 "$@" verify
+            tail -n 1 "$state/lint.out"
+            ;;
+        real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
+            -Dsurefire.excludedGroups=goldens "$@" test ;;
         long) long_tests "$@" ;;
         fault) fault_tests "$@" ;;
         quick) quick_tests "$@" ;;
