@@ -72,9 +72,16 @@ public final class ModelExport {
     }
 
     private final Settings settings;
+    private final ModelUsage usage;
 
+    /** Of a model that was pretrained here. */
     public ModelExport(Settings settings) {
+        this(settings, ModelUsage.PRETRAINED);
+    }
+
+    public ModelExport(Settings settings, ModelUsage usage) {
         this.settings = settings;
+        this.usage = usage;
     }
 
     /**
@@ -129,12 +136,14 @@ public final class ModelExport {
             throws IOException {
         Map<String, byte[]> small = new LinkedHashMap<>();
         small.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
-        small.put("generation_config.json", json(HuggingFaceConfig.generation(spec, settings.draws())));
+        small.put(
+                "generation_config.json",
+                json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
         if (!HuggingFaceConfig.isPlainQwen2(spec)) {
             small.put(HuggingFaceConfig.MODELLING_FILE, resource(HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
-            small.putAll(TokenizerFiles.read(settings.tokenizer()));
+            small.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
         String card = settings.card().text(spec, settings.dtype(), settings.tokenizer() != null);
         small.put("README.md", card.getBytes(StandardCharsets.UTF_8));

@@ -40,8 +40,12 @@ final class TokenizerFiles {
 
     private TokenizerFiles() {}
 
-    /** What an exported folder holds of the tokenizer in {@code folder}, by file name. */
-    static Map<String, byte[]> read(Path folder) throws IOException {
+    /**
+     * What an exported folder holds of the tokenizer in {@code folder}, by file name.
+     *
+     * @param chat replaces the tokenizer's chat template, or null
+     */
+    static Map<String, byte[]> read(Path folder, ModelUsage.Chat chat) throws IOException {
         if (!VOCABULARY.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
             required(folder, TOKENIZER);
         }
@@ -53,6 +57,10 @@ final class TokenizerFiles {
             }
         }
         ObjectNode config = config(folder.resolve(CONFIG));
+        if (chat != null) {
+            files.put(TEMPLATE, chat.template().getBytes(StandardCharsets.UTF_8));
+            config.put(ModelUsage.END_KEY, chat.endToken());
+        }
         JsonNode template = config.get(TEMPLATE_KEY);
         if (template != null && template.isTextual() && !files.containsKey(TEMPLATE)) {
             files.put(TEMPLATE, template.asText().getBytes(StandardCharsets.UTF_8));

@@ -8,6 +8,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.TemplateDefault;
 
 /** Finds out what a change means that somebody asks for: reads its recipe, where it has one, and asks the rules. */
 final class JobChanges {
@@ -47,7 +48,11 @@ final class JobChanges {
     private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, long now) {
         SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
         if (outcome == null) {
-            outcome = SubmitRule.withRecipe(table, submit, recipe(submit), settings, table.fence(), now);
+            Recipe recipe = recipe(submit);
+            for (Job earlier : table.all()) {
+                recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
+            }
+            outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
@@ -66,9 +71,17 @@ final class JobChanges {
         return recipes.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
     }
 
+    /** A recipe without {@code data.template} takes that of the job whose run it continues. */
+    private Recipe resuming(Recipe recipe, Job job) {
+        return TemplateDefault.applies(recipe)
+                ? TemplateDefault.ofRun(
+                        recipe, recipes.science(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir())))
+                : recipe;
+    }
+
     private boolean repeats(Job job, JobScheduler.Submit submit) {
         try {
-            return SubmitRule.repeats(job, submit, recipe(submit), settings);
+            return SubmitRule.repeats(job, submit, resuming(recipe(submit), job), settings);
         } catch (RecipeException notThatOfAJob) {
             return false;
         }

@@ -59,7 +59,7 @@ final class RecipeKeys {
      * Keys that resolved texts from before them lack: they are written out only where somebody gave them, so that the same
      * recipe has the same text in every build, and a request that is sent again is known for what it is.
      */
-    private static final Set<String> ONLY_WHERE_GIVEN = Set.of("cluster.other_machines");
+    private static final Set<String> ONLY_WHERE_GIVEN = Set.of("cluster.other_machines", "data.system");
 
     /** Of a pipeline. */
     static final String STAGES = "stages";
@@ -188,7 +188,13 @@ final class RecipeKeys {
                 new ValueType.Choice(ExamplesSpec.TEMPLATES),
                 builtIn("qwen"),
                 TUNING,
-                "The chat format; model: the template that lies with the model.");
+                "The chat format; model: the model's own template, which is the default where it differs from qwen.");
+        key(
+                "data.system",
+                new ValueType.TextOrNull(),
+                builtIn(null),
+                TUNING,
+                "System message of conversations that have none, in training and in use; null: that of the template.");
         key(
                 "data.special_in_text",
                 new ValueType.Choice(ExamplesSpec.SPECIAL_IN_TEXT),

@@ -17,6 +17,7 @@ import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -43,6 +44,7 @@ public final class RecipeReader {
     private static final ClusterSpec UNUSED = new ClusterSpec(1, 1, 1, 1, ClusterSpec.OtherMachines.WAIT);
 
     private final Function<Path, ModelSpec> modelConfigs;
+    private final Function<ModelSource, String> templates;
 
     /**
      * Creates a reader.
@@ -51,7 +53,17 @@ public final class RecipeReader {
      *     {@link UncheckedIOException} with a message for people where it cannot
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs) {
+        this(modelConfigs, model -> ExamplesSpec.QWEN);
+    }
+
+    /**
+     * Creates a reader that looks at chat templates, too.
+     *
+     * @param templates gives the default of {@code data.template} for a starting model
+     */
+    public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
         this.modelConfigs = modelConfigs;
+        this.templates = templates;
     }
 
     /**
@@ -72,7 +84,7 @@ public final class RecipeReader {
      * @throws RecipeException when it is refused
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
-        return read(parsed(text, name), name, folder, overrides, null);
+        return TemplateDefault.ofModel(read(parsed(text, name), name, folder, overrides, null), templates);
     }
 
     /** @param before the model of the stage before, where the recipe is a later stage of a pipeline; else null */

@@ -77,6 +77,7 @@ final class TuningKeys {
                 shared ? (double) validation : 0,
                 values.text("data.format"),
                 values.text("data.template"),
+                values.text("data.system"),
                 values.text("data.special_in_text"),
                 "cut".equals(values.text("data.too_long")),
                 "apart".equals(values.text("data.packing")),

@@ -304,6 +304,31 @@ sealed interface ValueType {
         }
     }
 
+    /** Any text, or null. */
+    record TextOrNull() implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            return value instanceof Scalar scalar && scalar.text() == null ? null : scalar(value);
+        }
+
+        @Override
+        public String allowed() {
+            return "a text or null";
+        }
+
+        @Override
+        public String write(Object value) {
+            return value == null ? "null" : quoted((String) value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = JSON.objectNode();
+            schema.putArray("type").add("string").add("null");
+            return schema;
+        }
+    }
+
     /** A list of texts, maybe empty. */
     record Texts() implements ValueType {
         @Override

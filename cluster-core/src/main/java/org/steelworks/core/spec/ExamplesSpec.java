@@ -10,6 +10,7 @@ import java.util.List;
  * @param validationShare of the training examples that are held out instead, chosen by their content; 0 for none
  * @param format word of {@link #FORMATS}
  * @param template word of {@link #TEMPLATES}
+ * @param system system message of conversations that have none; null for that of the template
  * @param specialInText word of {@link #SPECIAL_IN_TEXT}
  * @param cut whether an example that is too long is cut rather than left out
  * @param packed whether several short examples share a row, each on its own
@@ -22,6 +23,7 @@ public record ExamplesSpec(
         double validationShare,
         String format,
         String template,
+        String system,
         String specialInText,
         boolean cut,
         boolean packed,
@@ -30,8 +32,12 @@ public record ExamplesSpec(
     /** What a row of a file is; auto: by its fields. */
     public static final List<String> FORMATS =
             List.of("auto", "alpaca", "sharegpt", "messages", "preference", "prompt");
-    /** Chat formats; model: the template that lies with the model. */
-    public static final List<String> TEMPLATES = List.of("qwen", "qwen-2024", "model");
+    /** The chat format of Steel-LLM. */
+    public static final String QWEN = "qwen";
+    /** The chat template that lies with the model. */
+    public static final String MODEL = "model";
+    /** Chat formats. */
+    public static final List<String> TEMPLATES = List.of(QWEN, "qwen-2024", MODEL);
     /** What a special token is that a message spells. */
     public static final List<String> SPECIAL_IN_TEXT = List.of("text", "token");
 
@@ -63,5 +69,26 @@ public record ExamplesSpec(
     public ExamplesSpec {
         train = List.copyOf(train);
         validation = List.copyOf(validation);
+    }
+
+    /** With the template's own default system message. */
+    public ExamplesSpec(
+            List<Source> train,
+            List<Source> validation,
+            double validationShare,
+            String format,
+            String template,
+            String specialInText,
+            boolean cut,
+            boolean packed,
+            double maxBad,
+            double epochs) {
+        this(train, validation, validationShare, format, template, null, specialInText, cut, packed, maxBad, epochs);
+    }
+
+    /** The same in another chat format. */
+    public ExamplesSpec withTemplate(String other) {
+        return new ExamplesSpec(
+                train, validation, validationShare, format, other, system, specialInText, cut, packed, maxBad, epochs);
     }
 }

@@ -1,13 +1,13 @@
 package org.steelworks.data.example;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.data.chat.ChatMessage;
 import org.steelworks.data.chat.ChatMlRule;
 import org.steelworks.data.chat.ChatTemplate;
@@ -22,8 +22,8 @@ import org.steelworks.data.tokens.Tokenizer;
 
 /** Finds the chat format that a recipe names, and refuses one whose special tokens the tokenizer lacks. */
 final class ChatCoders {
-    /** How special tokens are usually spelled. */
-    private static final Pattern SPECIAL = Pattern.compile("<\\|[^|<>\\s]+\\|>");
+    /** How special tokens are usually spelled. The role lines of Zephyr and TinyLlama look the same, but are plain text. */
+    private static final Pattern SPECIAL = Pattern.compile("(?!<\\|(?:system|user|assistant)\\|>\n)<\\|[^|<>\\s]+\\|>");
 
     private static final Talk TRIED = new Talk(
             List.of(new ChatMessage("user", "One?"), new ChatMessage("assistant", "Two.")), null, Talk.Form.ROLES);
@@ -31,21 +31,21 @@ final class ChatCoders {
     private ChatCoders() {}
 
     /** @throws InvalidTokenizer where template and tokenizer do not go together, before anything is encoded */
-    static ChatCoder of(ExamplesSpec spec, Tokenizer tokenizer) throws IOException {
-        boolean takesTokens = spec.specialInText().equals("token");
-        if (!spec.template().equals("model")) {
-            return chatMl(tokenizer, spec.template(), ChatTemplate.STEEL, takesTokens);
-        }
-        ChatTemplateText text = tokenizer
-                .chatTemplate()
-                .orElseThrow(() -> new InvalidTokenizer(tokenizer
-                        + " has no chat template with it; set data.template to qwen, or put its maker's template into"
-                        + " chat_template.jinja"));
+    static ChatCoder of(RowsRequest request, Tokenizer tokenizer) throws IOException {
+        String name = request.examples().template();
+        boolean takesTokens = request.examples().specialInText().equals("token");
+        ChatTemplateText text = request.template();
         try {
             OwnTemplate own = OwnTemplate.of(text.text(), text.tokens());
             Optional<ChatTemplate> known = ChatMlRule.decide(own);
-            return known.isPresent()
-                    ? chatMl(tokenizer, "model", known.get(), takesTokens)
+            if (known.isEmpty()) {
+                return own(tokenizer, text, own, takesTokens);
+            }
+            ChatCoder pieces = chatMl(tokenizer, name, known.get(), takesTokens);
+            // SentencePiece tokenizers put a space before each piece that is encoded alone
+            int[] whole = tokenizer.encode(known.get().render(TRIED.messages()));
+            return name.equals("qwen-2024") || Arrays.equals(CodedTurn.joined(pieces.turns(TRIED)), whole)
+                    ? pieces
                     : own(tokenizer, text, own, takesTokens);
         } catch (UnknownConstruct e) {
             throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()

@@ -34,17 +34,25 @@ record ExampleFile(Path path, FormatScan.Found found) {
 
     /** @throws IOException also where a part of the file cannot be read: nobody wishes to learn from the rest alone */
     void forEach(Consumer<RawLine> rows) throws IOException {
+        forFirst(Long.MAX_VALUE, rows);
+    }
+
+    /** The same for at most {@code limit} rows; returns how many there were. */
+    long forFirst(long limit, Consumer<RawLine> rows) throws IOException {
+        long count = 0;
         Reading reading = Reading.whole(LONGEST_ROW, ReadingRules.CORRECTED).in(found.encoding());
         OpenRecords open = OpenRecords.open(path, path.getFileName().toString(), found.container(), List.of(), reading);
         try (RecordSource records = open.records()) {
-            for (RawLine line = records.next(); line != null; line = records.next()) {
+            for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {
                 if (line.last() && !line.problem().isEmpty()) {
                     throw new IOException(place(line.number()) + ": " + line.problem()
                             + "; repair the file, or take it out of the recipe");
                 }
                 rows.accept(line);
+                count++;
             }
         }
+        return count;
     }
 
     /** A row of it, for people. */

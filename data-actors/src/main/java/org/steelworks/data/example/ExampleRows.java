@@ -43,6 +43,24 @@ public final class ExampleRows {
         return write(request, out, reference, Runtime.getRuntime().availableProcessors());
     }
 
+    /** How many rows the files have, examples or not; stops counting at a limit. */
+    public static long count(List<ExamplesSpec.Source> sources, long limit) throws IOException {
+        long rows = 0;
+        for (ExamplesSpec.Source source : sources) {
+            for (Path file : ExampleFiles.in(Path.of(source.path()))) {
+                rows += rows < limit ? ExampleFile.of(file).forFirst(limit - rows, row -> {}) : 0;
+            }
+        }
+        return rows;
+    }
+
+    /** Refuses a chat template that does not fit the tokenizer, before a model is copied or loaded. */
+    public static void checkTemplate(RowsRequest request) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
+            ChatCoders.of(request, tokenizer);
+        }
+    }
+
     static RowsReport write(RowsRequest request, Path out, RowScorer reference, int threads) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             ExampleRows rows = new ExampleRows(request, tokenizer, out, reference);
@@ -58,7 +76,7 @@ public final class ExampleRows {
 
     private RowsReport write(int threads) throws IOException {
         ExamplesSpec spec = request.examples();
-        ExampleStream stream = new ExampleStream(request, ChatCoders.of(spec, tokenizer), threads);
+        ExampleStream stream = new ExampleStream(request, ChatCoders.of(request, tokenizer), threads);
         try (SetAsideFile aside = new SetAsideFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);

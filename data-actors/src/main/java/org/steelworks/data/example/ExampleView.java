@@ -37,7 +37,7 @@ public final class ExampleView {
     public ExampleCounts forEach(Tokenizer tokenizer, Viewer viewer) throws IOException {
         ExamplesSpec spec = request.examples();
         ExampleStream stream = new ExampleStream(
-                request, ChatCoders.of(spec, tokenizer), Runtime.getRuntime().availableProcessors());
+                request, ChatCoders.of(request, tokenizer), Runtime.getRuntime().availableProcessors());
         for (ExamplesSpec.Source source : spec.train()) {
             read(stream, source, spec.validationShare(), viewer);
         }

@@ -1,6 +1,7 @@
 package org.steelworks.data.example;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.steelworks.data.chat.OwnTemplate;
 import org.steelworks.data.chat.SpelledTokens;
@@ -8,7 +9,10 @@ import org.steelworks.data.chat.Talk;
 import org.steelworks.data.chat.template.MarkedText;
 import org.steelworks.data.tokens.Tokenizer;
 
-/** The format of the chat template that lies with a model: the template itself says what is an answer in its text. */
+/**
+ * The format of the chat template that lies with a model: the template itself says what is an answer in its text. The ids are
+ * those of the whole text, as in transformers.
+ */
 final class TemplateCoder implements ChatCoder {
     private final Tokenizer tokenizer;
     private final OwnTemplate template;
@@ -32,7 +36,9 @@ final class TemplateCoder implements ChatCoder {
         MarkedText text = template.write(talk, false);
         String all = text.toString();
         int unasked = unasked(talk);
+        int[] ids = ids(text);
         List<CodedTurn> turns = new ArrayList<>();
+        int taken = 0;
         int done = 0;
         int looked = 0;
         for (int at = text.answerFrom(0); at >= 0; at = text.answerFrom(looked)) {
@@ -48,13 +54,35 @@ final class TemplateCoder implements ChatCoder {
             for (int i = 0; i < behind.length() && end < all.length() && all.charAt(end) == behind.charAt(i); i++) {
                 end++;
             }
-            turns.add(new CodedTurn(ids(text.cut(done, from)), ids(text.cut(from, end))));
+            int first = position(ids, taken, text, done, from);
+            int last = position(ids, first, text, from, end);
+            turns.add(new CodedTurn(Arrays.copyOfRange(ids, taken, first), Arrays.copyOfRange(ids, first, last)));
+            taken = last;
             done = end;
         }
-        if (done < all.length()) {
-            turns.add(new CodedTurn(ids(text.cut(done, all.length())), new int[0]));
+        if (taken < ids.length) {
+            turns.add(new CodedTurn(Arrays.copyOfRange(ids, taken, ids.length), new int[0]));
         }
         return turns;
+    }
+
+    /**
+     * The number of tokens that lie wholly before character {@code to}: a token such as " Two" belongs to the answer although the
+     * template wrote its space.
+     *
+     * @param known that number for character {@code from}
+     */
+    private int position(int[] ids, int known, MarkedText text, int from, int to) {
+        if (to == text.toString().length()) {
+            return ids.length;
+        }
+        int[] piece = ids(text.cut(from, to));
+        int end = known + piece.length;
+        if (end <= ids.length && Arrays.equals(ids, known, end, piece, 0, piece.length)) {
+            return end;
+        }
+        int shared = Arrays.mismatch(ids, ids(text.cut(0, to)));
+        return shared < 0 ? ids.length : Math.max(known, shared);
     }
 
     /** Answers in front of the first question. */

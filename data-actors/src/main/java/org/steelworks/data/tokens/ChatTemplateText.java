@@ -3,6 +3,7 @@ package org.steelworks.data.tokens;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,11 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
 
     public ChatTemplateText {
         tokens = Map.copyOf(tokens);
+    }
+
+    /** That of a tokenizer's folder, without reading the vocabulary. */
+    public static Optional<ChatTemplateText> in(Path folder) throws IOException {
+        return of(new TokenizerFolder(folder));
     }
 
     /** Looks where transformers does, and in its order; of several templates the one named default counts. */

@@ -46,13 +46,21 @@ public final class ChatPrompt {
 
     /** @throws InvalidTokenizer where the folder has no chat template, or one with something that is not known here */
     public static ChatPrompt of(Tokenizer tokenizer) throws IOException {
-        return of(tokenizer, Clock.system(ZoneId.systemDefault()));
+        return of(tokenizer, tokenizer.chatTemplate());
+    }
+
+    /** @param text the template to use instead of the tokenizer's */
+    static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text) throws IOException {
+        return of(tokenizer, text, Clock.system(ZoneId.systemDefault()));
     }
 
     /** @param clock for templates that name the day */
     static ChatPrompt of(Tokenizer tokenizer, Clock clock) throws IOException {
+        return of(tokenizer, tokenizer.chatTemplate(), clock);
+    }
+
+    private static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text, Clock clock) throws IOException {
         Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
-        Optional<ChatTemplateText> text = tokenizer.chatTemplate();
         if (text.isEmpty()) {
             if (special.containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
                 return chatMl(tokenizer, ChatTemplate.STEEL, special);

@@ -45,6 +45,8 @@ public final class LanguageModel implements AutoCloseable {
     private final Optional<Tokenizer> tokenizer;
     private final DeviceThread device;
     private Loaded loaded;
+    /** Empty where it was not fine-tuned here. */
+    private Optional<TrainedPrompt> trained = Optional.empty();
 
     /** What lives on the device thread. */
     private record Loaded(KernelLibrary library, SteelDecoder decoder, DeviceVectors views, PromptLogits prompts)
@@ -108,7 +110,10 @@ public final class LanguageModel implements AutoCloseable {
             room.accept(folder.spec());
             Optional<Tokenizer> words = openTokenizer(folder, tokenizer);
             try {
-                return start(folder.name(), folder.spec(), folder.notes(), folder.weights(), words, on);
+                Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, tokenizer);
+                LanguageModel model = start(folder.name(), folder.spec(), folder.notes(), folder.weights(), words, on);
+                model.trained = trained;
+                return model;
             } catch (IOException | RuntimeException e) {
                 words.ifPresent(Tokenizer::close);
                 throw e;
@@ -200,6 +205,22 @@ public final class LanguageModel implements AutoCloseable {
     public Tokenizer tokenizer() throws IOException {
         return tokenizer.orElseThrow(() -> new IOException("no tokenizer lies with the model " + name
                 + " (tokenizer.json, or vocab.json and merges.txt): give its folder with --tokenizer"));
+    }
+
+    /**
+     * Its chat format: the one that it was fine-tuned with, or else that of its tokenizer.
+     *
+     * @throws IOException as {@link ChatPrompt#of(Tokenizer)}
+     */
+    public ChatPrompt chat() throws IOException {
+        return trained.isEmpty()
+                ? ChatPrompt.of(tokenizer())
+                : ChatPrompt.of(tokenizer(), trained.map(TrainedPrompt::template));
+    }
+
+    /** Whether it was fine-tuned here, so that {@link #chat} gives the default system message of its training. */
+    public boolean isFineTuned() {
+        return trained.isPresent();
     }
 
     /** Whether {@link #tokenizer} has one. */

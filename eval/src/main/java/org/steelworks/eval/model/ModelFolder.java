@@ -143,6 +143,11 @@ public final class ModelFolder implements Closeable {
         return notes;
     }
 
+    /** Its folder where it is a Hugging Face model; empty for a checkpoint. */
+    public Optional<Path> huggingFace() {
+        return source instanceof ModelImport ? Optional.of(tokenizerPlaces.get(0)) : Optional.empty();
+    }
+
     /** The folder of the tokenizer that lies with the model. */
     public Optional<Path> tokenizer() {
         return tokenizerPlaces.stream()

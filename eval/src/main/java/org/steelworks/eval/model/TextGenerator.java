@@ -79,17 +79,17 @@ public final class TextGenerator {
     /** The tokens that end an answer in a chat: the {@link #usualStops}, and the end of a message. */
     public Set<Integer> chatStops() throws IOException {
         Set<Integer> stops = new LinkedHashSet<>(usualStops());
-        ChatPrompt.of(model.tokenizer()).end().ifPresent(stops::add);
+        model.chat().end().ifPresent(stops::add);
         return stops;
     }
 
     /** The tokens that an answer to a conversation goes on from. */
     public int[] prompt(List<ChatMessage> conversation) throws IOException {
-        return ChatPrompt.of(model.tokenizer()).ids(conversation);
+        return model.chat().ids(conversation);
     }
 
     /**
-     * Answers a conversation, in the format of the chat template that lies with the tokenizer.
+     * Answers a conversation, in the model's chat format.
      *
      * @throws IOException where that is not known
      */

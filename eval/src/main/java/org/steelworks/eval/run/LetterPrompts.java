@@ -3,7 +3,6 @@ package org.steelworks.eval.run;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.data.chat.ChatMessage;
 import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.model.LanguageModel;
 import org.steelworks.eval.model.TextGenerator;
@@ -90,9 +89,7 @@ final class LetterPrompts {
 
     private int[] ids(String text) throws IOException {
         String read = mappers.map(text);
-        return task.inChat()
-                ? chat.prompt(List.of(WrittenAnswer.SYSTEM, new ChatMessage("user", read)))
-                : words.encode(read);
+        return task.inChat() ? chat.prompt(WrittenAnswer.conversation(model, read)) : words.encode(read);
     }
 
     private Asked asked(ChoicePrompt.Fitted fitted, Cut cut) throws IOException {

@@ -24,7 +24,7 @@ final class WrittenAnswer {
     private static final String NO_ANSWER = "no_answer";
     private static final String CUT_OFF = "cut_off";
 
-    static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
+    private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
     /** Share of the model's longest sequence that a question leaves free, at least. */
     private static final int ROOM = 4;
 
@@ -76,7 +76,13 @@ final class WrittenAnswer {
 
     private Question question(String core, int cut, UnaryOperator<String> asked) throws IOException {
         String text = asked.apply(core.substring(core.offsetByCodePoints(0, cut)));
-        return new Question(text, cut, generator.prompt(List.of(SYSTEM, new ChatMessage("user", text))));
+        return new Question(text, cut, generator.prompt(conversation(model, text)));
+    }
+
+    /** A model that was fine-tuned here is asked with the system message of its training, any other with Steel-LLM's. */
+    static List<ChatMessage> conversation(LanguageModel model, String question) {
+        ChatMessage user = new ChatMessage("user", question);
+        return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
     }
 
     /** Writes an answer, and what it is and was made of into a line. */

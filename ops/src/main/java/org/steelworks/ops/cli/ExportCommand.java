@@ -6,14 +6,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.model.ModelFolder;
+import org.steelworks.eval.model.TrainedPrompt;
 import org.steelworks.ops.run.RunFolder;
 import org.steelworks.ops.run.RunTokenizer;
 import picocli.CommandLine.Command;
@@ -27,6 +30,8 @@ import picocli.CommandLine.Spec;
 final class ExportCommand implements Callable<Integer> {
     /** What transformers saves of every tokenizer. */
     private static final List<String> SAVED = List.of("tokenizer.json", "tokenizer_config.json");
+    /** The same for a tokenizer in the older format. */
+    private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
 
     @Spec
     private CommandSpec spec;
@@ -65,7 +70,8 @@ final class ExportCommand implements Callable<Integer> {
             ModelCard card = new ModelCard(title, origin(model), ModelScores.of(model, scoreFolders()));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype(), ModelExport.DEFAULT_SHARD_BYTES, words, card);
-            ModelExport.Report report = new ModelExport(settings).export(model.spec(), model.source(), out);
+            ModelExport.Report report =
+                    new ModelExport(settings, usage(model, words)).export(model.spec(), model.source(), out);
             spec.commandLine()
                     .getErr()
                     .println("wrote " + report.parameters() + " parameters in "
@@ -77,6 +83,16 @@ final class ExportCommand implements Callable<Integer> {
             spec.commandLine().getOut().println(report.folder());
         }
         return 0;
+    }
+
+    /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */
+    private static ModelUsage usage(ModelFolder model, Path words) throws IOException {
+        Optional<TrainedPrompt> trained = words == null ? Optional.empty() : TrainedPrompt.of(model, words);
+        if (trained.isPresent()) {
+            return trained.get().usage(words);
+        }
+        Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
+        return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
     }
 
     /** Where the weights come from, with what changed under them where their run has several chapters. */
@@ -118,7 +134,7 @@ final class ExportCommand implements Callable<Integer> {
         }
         model.tokenizer().ifPresent(places::add);
         IOException misfit = null;
-        places.removeIf(place -> !SAVED.stream().allMatch(file -> Files.isRegularFile(place.resolve(file))));
+        places.removeIf(place -> !holds(place, SAVED) && !holds(place, OLDER));
         for (Path place : places) {
             try {
                 model.checkTokenizer(place);
@@ -131,6 +147,10 @@ final class ExportCommand implements Callable<Integer> {
             throw misfit;
         }
         return null;
+    }
+
+    private static boolean holds(Path folder, List<String> files) {
+        return files.stream().allMatch(file -> Files.isRegularFile(folder.resolve(file)));
     }
 
     private DType dtype() {

@@ -87,6 +87,7 @@ final class LocalTraining {
         // the run's recipe keeps the threads that it began with: its chapters say how many it has now
         String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
         requireDevice(recipe.spec().train().device());
+        int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
         if (holdsRun(folder)) {
             RepeatedSteps.of(folder, RunFolder.checkpoints(folder, recipe.spec().checkpoint()))
                     .sentence()
@@ -94,8 +95,11 @@ final class LocalTraining {
         } else {
             RecipeAdvice.of(recipe)
                     .forEach(advice -> command.commandLine().getErr().println("warning: " + advice));
+            RecipeWarnings.print(
+                    recipe,
+                    RecipeWarnings.here(recipe, slots, 1),
+                    command.commandLine().getErr());
         }
-        int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
         LocalNode.Options options = new LocalNode.Options(
                 folder.resolve("node"), slots, kernelThreads, port, true, ChapterSetting.of(chapter.asked()));
         NodeLog.into(options.dir());

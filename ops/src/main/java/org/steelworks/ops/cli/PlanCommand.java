@@ -119,6 +119,10 @@ final class PlanCommand implements Callable<Integer> {
         } else {
             print(plan);
         }
+        RecipeWarnings.print(
+                read,
+                RecipeWarnings.here(read, count, machines),
+                spec.commandLine().getErr());
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(read);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
         MachineFacts machine = MachineFacts.read();

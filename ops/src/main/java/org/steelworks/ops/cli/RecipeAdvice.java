@@ -58,13 +58,17 @@ final class RecipeAdvice {
     }
 
     private RecipeProblem problem(String key, Advice said) {
-        String place = recipe.settings().stream()
+        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, place(recipe, key), key, said.what(), said.hint());
+    }
+
+    /** Where a key's value comes from, such as {@code recipe.yaml:12}. */
+    static String place(Recipe recipe, String key) {
+        return recipe.settings().stream()
                 .filter(setting -> setting.key().equals(key))
                 .map(Setting::origin)
                 .map(origin -> origin.detail().isEmpty() ? origin.toString() : origin.detail())
                 .findFirst()
                 .orElse("recipe");
-        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, place, key, said.what(), said.hint());
     }
 
     /** As the shards have it, or else the tokenizer. */

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -7,6 +8,8 @@ import java.util.List;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.pipeline.PipelineStages;
+import org.steelworks.ops.run.FolderRecipe;
 import org.steelworks.ops.run.RunRecipes;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,6 +45,16 @@ final class RecipeOptions {
                             + " " + file + ", or set its kind to " + RunKind.PRETRAIN.key());
         }
         return recipe;
+    }
+
+    /** The recipe, or each of its stages, for the run that a folder may hold: an absent {@code data.template} is the run's. */
+    static Recipe resuming(Recipe recipe, Path dir) throws IOException {
+        PipelineStages folders = new PipelineStages(recipe, dir);
+        List<Recipe> stages = new ArrayList<>();
+        for (Recipe stage : recipe.stages()) {
+            stages.add(resuming(stage, folders.folder(stages.size())));
+        }
+        return FolderRecipe.resuming(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
     }
 
     /** Reads a recipe file with options and environment above it. */

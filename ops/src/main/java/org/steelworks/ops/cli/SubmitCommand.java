@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.spec.RunKind;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -60,7 +62,7 @@ final class SubmitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Recipe read = recipe.read();
+        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(), dir);
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("recipe", read.resolvedYaml());
         body.put("name", name != null ? name : stem(recipe.file()));
@@ -75,13 +77,29 @@ final class SubmitCommand implements Callable<Integer> {
         String id = job.path("id").asText();
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
+        RecipeWarnings.print(read, id, status(client), spec.commandLine().getErr());
         return follow ? follow(client, id) : 0;
+    }
+
+    /** The job is submitted, so a cluster that does not give its status is no failure. */
+    private static JsonNode status(ApiClient client) {
+        try {
+            return client.status();
+        } catch (CommandFailure e) {
+            return JsonNodeFactory.instance.objectNode();
+        }
     }
 
     private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read) {
         try {
             return client.submit(body, key);
         } catch (CommandFailure refused) {
+            Recipe earlier = TemplateDefault.ofEarlierVersions(read);
+            if (refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")
+                    && !earlier.resolvedYaml().equals(read.resolvedYaml())) {
+                // an earlier version may have submitted this recipe; the key is taken, so no job is created
+                return submitted(client, body.put("recipe", earlier.resolvedYaml()), earlier);
+            }
             throw new CommandFailure(refused.exitCode(), placed(refused.getMessage(), read), refused);
         }
     }

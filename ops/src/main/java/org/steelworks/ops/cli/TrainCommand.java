@@ -43,7 +43,7 @@ final class TrainCommand implements Callable<Integer> {
         Path folder = dir.toAbsolutePath().normalize();
         Recipe read = RecipeOptions.read(recipe, sets);
         if (read.spec().kind() == RunKind.PIPELINE) {
-            PipelineStages stages = new PipelineStages(read, folder);
+            PipelineStages stages = new PipelineStages(RecipeOptions.resuming(read, folder), folder);
             requireNew(stages.folder(0));
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
         }
@@ -51,7 +51,7 @@ final class TrainCommand implements Callable<Integer> {
         overrides.addAll(training.overrides());
         Recipe ours = RecipeOptions.training(RecipeOptions.read(recipe, overrides), recipe);
         requireNew(folder);
-        return training.run(spec, ours, recipe.toString(), folder);
+        return training.run(spec, RecipeOptions.resuming(ours, folder), recipe.toString(), folder);
     }
 
     private void requireNew(Path folder) {

@@ -11,9 +11,11 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.ScienceSettings;
+import org.steelworks.core.recipe.TemplateDefault;
 
 /** Which recipe the files in a run's folder are of. Only reads; blocks on the disk. */
 public final class FolderRecipe {
@@ -74,6 +76,19 @@ public final class FolderRecipe {
                 checkpoints(dir.resolve("checkpoints")).size(),
                 null);
         return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
+    }
+
+    /** The recipe for the run in a folder, if there is one: without {@code data.template}, it takes the run's. */
+    public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
+        String recorded = TemplateDefault.applies(recipe) ? recorded(dir) : "";
+        try {
+            return recorded.isEmpty()
+                    ? recipe
+                    : TemplateDefault.ofRun(recipe, recipes.science(recorded, RunFolder.RECIPE, dir));
+        } catch (RecipeException e) {
+            // the comparison with the recorded recipe reports this
+            return recipe;
+        }
     }
 
     static String recorded(Path dir) throws IOException {

@@ -15,7 +15,7 @@ public final class RunRecipes {
 
     /** A reader of them. It blocks on the disk. */
     public static RecipeReader reader() {
-        return new RecipeReader(RunRecipes::modelConfig);
+        return new RecipeReader(RunRecipes::modelConfig, StartingModel::defaultTemplate);
     }
 
     /** @param file a configuration, or the folder of a model, checkpoint or run */

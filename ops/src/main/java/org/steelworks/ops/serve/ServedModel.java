@@ -41,7 +41,7 @@ final class ServedModel implements AutoCloseable {
         ChatPrompt found = null;
         String why = "";
         try {
-            found = ChatPrompt.of(model.tokenizer());
+            found = model.chat();
         } catch (InvalidTokenizer e) {
             why = e.getMessage();
         }

@@ -5,9 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.Judge;
 import org.steelworks.core.reward.RewardFailed;
@@ -109,14 +111,33 @@ public final class AnswerJudge implements Judge {
 
     @Override
     public Set<Integer> ends() {
-        Set<Integer> ends = new HashSet<>();
-        Optional.ofNullable(tokenizer().special().byText().get(ChatTemplate.END))
-                .ifPresent(ends::add);
-        tokenizer().special().eos().ifPresent(ends::add);
+        Set<Integer> ends;
+        try {
+            ends = ends(folder, tokenizer());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         if (ends.isEmpty()) {
             throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
                     + " nor another token that ends an answer: name one with model.tokenizer that has");
         }
+        return ends;
+    }
+
+    /** The tokens that end an answer for workers that read a tokenizer's folder. */
+    static Set<Integer> ends(Path folder) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(folder)) {
+            return ends(folder, tokenizer);
+        }
+    }
+
+    /** The end token of a template counts only where the folder names it: runs of earlier versions must resume to the same bits. */
+    private static Set<Integer> ends(Path folder, Tokenizer tokenizer) throws IOException {
+        Set<Integer> ends = new HashSet<>();
+        Map<String, Integer> special = tokenizer.special().byText();
+        Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(ends::add);
+        tokenizer.special().eos().ifPresent(ends::add);
+        ModelUsage.endToken(folder).map(special::get).ifPresent(ends::add);
         return ends;
     }
 

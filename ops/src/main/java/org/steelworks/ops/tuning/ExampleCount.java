@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.encoding.Encoding;
+import org.steelworks.data.example.ExampleRows;
 import org.steelworks.data.raw.Container;
 import org.steelworks.data.raw.RawFile;
 import org.steelworks.data.raw.RawFormat;
@@ -34,6 +35,22 @@ public final class ExampleCount {
         }
         long learnt = Math.round(lines.getAsLong() * (1 - spec.examples().validationShare()));
         return spec.withSteps(TuningRun.steps(spec.train(), spec.examples(), learnt));
+    }
+
+    /**
+     * The steps of a training run if every row of its files is an example, where they are fewer than a limit. Reads no more rows
+     * than that takes.
+     */
+    public static OptionalLong stepsBelow(RunSpec spec, long limit) throws IOException {
+        long steps = spec.train().steps();
+        ExamplesSpec examples = spec.examples();
+        if (examples != null && examples.epochs() > 0) {
+            double learnt = 1 - examples.validationShare();
+            long enough = (long) Math.ceil((double) limit * spec.train().globalBatch() / examples.epochs() / learnt);
+            long rows = ExampleRows.count(examples.train(), enough);
+            steps = rows < enough ? TuningRun.steps(spec.train(), examples, Math.round(rows * learnt)) : limit;
+        }
+        return steps < limit ? OptionalLong.of(steps) : OptionalLong.empty();
     }
 
     private static OptionalLong lines(ExamplesSpec examples) throws IOException {

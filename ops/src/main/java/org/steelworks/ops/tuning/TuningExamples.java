@@ -1,9 +1,9 @@
 package org.steelworks.ops.tuning;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.example.RowsRequest;
+import org.steelworks.ops.run.StartingModel;
 
 /** Which rows a fine-tuning run is made of. Looks at the model's folder. */
 public final class TuningExamples {
@@ -11,15 +11,16 @@ public final class TuningExamples {
 
     /** What a recipe asks for, with the tokenizer that it names or that lies with its model. */
     public static RowsRequest request(RunSpec spec) throws IOException {
-        return request(spec, TuningStart.tokenizer(spec.model()));
+        return request(spec, StartingModel.of(spec.model()));
     }
 
-    static RowsRequest request(RunSpec spec, Path tokenizer) {
+    static RowsRequest request(RunSpec spec, StartingModel start) {
         return new RowsRequest(
                 spec.examples(),
                 spec.objective(),
                 spec.data().sequenceLength(),
-                tokenizer,
+                start.tokenizer(),
+                start.template().orElse(null),
                 RewardKeys.of(spec.objective()));
     }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.spec.DataSpec;
@@ -15,7 +16,11 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.example.ExampleRows;
 import org.steelworks.data.example.RowsReport;
+import org.steelworks.data.example.RowsRequest;
+import org.steelworks.eval.model.TrainedPrompt;
 import org.steelworks.ops.run.RunTokenizer;
+import org.steelworks.ops.run.SettingsRule;
+import org.steelworks.ops.run.StartingModel;
 
 /**
  * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
@@ -78,29 +83,45 @@ public final class TuningRun {
             return "";
         }
         Made made = JSON.readValue(Files.readAllBytes(dir.resolve(FOLDER).resolve(FILE)), Made.class);
-        return String.join("; ", made.rows().examples().lines());
+        return String.join("; ", made.rows().examples().lines()) + lateWarning(spec);
+    }
+
+    /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
+    private static String lateWarning(RunSpec spec) throws IOException {
+        Optional<SettingsRule.Warning> found =
+                SettingsRule.warmup(spec.train(), spec.train().steps());
+        if (found.isEmpty()
+                || ExampleCount.stepsBelow(spec, spec.train().schedule().warmupSteps())
+                        .isPresent()) {
+            return "";
+        }
+        return "; warning: " + found.get().key() + ": " + found.get().what() + ". "
+                + found.get().hint();
     }
 
     private static void make(RunSpec spec, Path dir, Path folder) throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
         store.makeFolder(FOLDER);
-        Path tokenizer = TuningStart.tokenizer(spec.model());
+        StartingModel model = StartingModel.of(spec.model());
+        Path tokenizer = model.tokenizer();
         if (!Files.exists(dir.resolve(RunTokenizer.FOLDER))) {
             RunTokenizer.copy(tokenizer, dir);
         }
-        Path start = TuningStart.weights(
-                spec.model(), tokenizer, dir, spec.objective().grpo() != null);
+        RowsRequest request = TuningExamples.request(spec, model);
+        ExampleRows.checkTemplate(request);
+        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
+        prompt.write(dir);
+        Path start = TuningStart.weights(model, dir, spec.objective().grpo() == null ? null : prompt);
         RowsReport rows;
         if (keepsReference(spec)) {
             String named = spec.objective().dpo().reference();
             try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : Path.of(named))) {
-                rows = ExampleRows.write(TuningExamples.request(spec, tokenizer), folder, reference);
+                rows = ExampleRows.write(request, folder, reference);
             }
         } else {
             // each step asks the reference itself
-            rows = ExampleRows.write(
-                    TuningExamples.request(spec, tokenizer), folder, (tokens, count) -> new double[count]);
+            rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
         }
         Made made = new Made(start.toString(), tokenizer.toString(), rows);
         new AtomicPublish(store)

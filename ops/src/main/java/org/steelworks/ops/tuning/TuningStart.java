@@ -4,57 +4,54 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.core.spec.ModelSource;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.data.tokens.InvalidTokenizer;
 import org.steelworks.eval.model.ModelFolder;
+import org.steelworks.eval.model.TrainedPrompt;
+import org.steelworks.ops.run.StartingModel;
 
-/** The model that a fine-tuning run begins with. Blocks on the disk. */
+/** The weights that a fine-tuning run begins with. Blocks on the disk. */
 final class TuningStart {
     private static final String FOLDER = "start";
     private static final String CONFIG = "config.json";
 
     private TuningStart() {}
 
-    /** The tokenizer that the recipe names, or else the one that lies with the model. */
-    static Path tokenizer(ModelSource model) throws IOException {
-        if (model.tokenizer() != null) {
-            return Path.of(model.tokenizer());
-        }
-        try (ModelFolder folder = ModelFolder.open(Path.of(model.init()))) {
-            Optional<Path> own = folder.tokenizer();
-            return own.orElseThrow(() -> new InvalidTokenizer(
-                    "model.init " + model.init() + " has no tokenizer with it: name its folder with model.tokenizer"));
-        }
-    }
-
     /**
      * A Hugging Face folder with the weights: the named one, or a copy of what a run or checkpoint has now, which is made once in
      * the run's folder, so that the run keeps its start whatever happens to the other.
      *
-     * @param withTokenizer whether the tokenizer must lie in it, because workers on any machine read answers with it
+     * @param rollouts the run's prompt where workers on any machine generate answers, else null. They find the tokenizer and the
+     *     token that ends an answer in the folder
      */
-    static Path weights(ModelSource model, Path tokenizer, Path run, boolean withTokenizer) throws IOException {
-        Path init = Path.of(model.init());
-        boolean whole = !withTokenizer
-                || tokenizer
-                        .toAbsolutePath()
-                        .normalize()
-                        .equals(init.toAbsolutePath().normalize());
-        if (whole && Files.isRegularFile(init.resolve(CONFIG))) {
+    static Path weights(StartingModel start, Path run, TrainedPrompt rollouts) throws IOException {
+        Path init = Path.of(start.model().init());
+        Path tokenizer = start.tokenizer();
+        ModelUsage usage = rollouts == null ? ModelUsage.PRETRAINED : rollouts.usage(tokenizer);
+        if (Files.isRegularFile(init.resolve(CONFIG))
+                && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
             return init;
         }
         Path copy = run.resolve(FOLDER);
         if (!Files.isRegularFile(copy.resolve(CONFIG))) {
             try (ModelFolder folder = ModelFolder.open(init)) {
                 ModelCard card = new ModelCard(FOLDER, List.of(folder.origin()), List.of());
-                new ModelExport(new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card))
+                new ModelExport(
+                                new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
+                                usage)
                         .export(folder.spec(), folder.source(), copy);
             }
         }
         return copy;
+    }
+
+    private static boolean servesRollouts(Path init, Path tokenizer, ModelUsage.Chat chat) throws IOException {
+        return tokenizer
+                        .toAbsolutePath()
+                        .normalize()
+                        .equals(init.toAbsolutePath().normalize())
+                && AnswerJudge.ends(init).contains(chat.endId());
     }
 }

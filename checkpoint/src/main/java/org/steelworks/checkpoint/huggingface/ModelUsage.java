@@ -1,0 +1,95 @@
+package org.steelworks.checkpoint.huggingface;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.digest.CanonicalJson;
+
+/**
+ * What an exported folder says about prompting and sampling a model.
+ *
+ * @param chat what fine-tuning taught it; null keeps the tokenizer's files as they are
+ * @param generation content of {@code generation_config.json}; null for the defaults of a model that was pretrained here
+ */
+public record ModelUsage(Chat chat, ObjectNode generation) {
+    /** Of a model that was pretrained here. */
+    public static final ModelUsage PRETRAINED = new ModelUsage(null, null);
+
+    /** Key of {@code tokenizer_config.json} that marks a model that was fine-tuned here. */
+    static final String END_KEY = "steelworks_end_token";
+
+    private static final String GENERATION = "generation_config.json";
+    private static final String ENDS = "eos_token_id";
+
+    /**
+     * The chat format that a model was fine-tuned with.
+     *
+     * @param template in Jinja
+     * @param endToken ends an answer
+     */
+    public record Chat(String template, String endToken, int endId) {}
+
+    /** The token that ends answers, where a tokenizer's folder is the export of a fine-tuned model. */
+    public static Optional<String> endToken(Path folder) throws IOException {
+        return Optional.ofNullable(
+                object(folder.resolve("tokenizer_config.json")).path(END_KEY).textValue());
+    }
+
+    /** Whether a Hugging Face folder has generation settings of its own. */
+    public static boolean hasGeneration(Path folder) {
+        return Files.isRegularFile(folder.resolve(GENERATION));
+    }
+
+    /** The generation settings of a Hugging Face folder; token ids that they lack come from {@code config.json}. */
+    public static ObjectNode generationOf(Path folder) throws IOException {
+        ObjectNode generation = object(folder.resolve(GENERATION));
+        // with this key, some versions of transformers replace the settings by those of config.json
+        generation.remove("_from_model_config");
+        ObjectNode config = object(folder.resolve("config.json"));
+        for (String key : List.of("bos_token_id", ENDS, "pad_token_id")) {
+            if (!generation.hasNonNull(key) && config.hasNonNull(key)) {
+                generation.set(key, config.get(key));
+            }
+        }
+        return generation;
+    }
+
+    /** The text of {@code generation_config.json}: the learnt end token joins the other end tokens. */
+    ObjectNode generationOr(ObjectNode defaults) {
+        ObjectNode settings = generation == null ? defaults : generation.deepCopy();
+        if (chat == null) {
+            return settings;
+        }
+        JsonNode given = settings.path(ENDS);
+        ArrayNode ends = settings.arrayNode();
+        if (given.isArray()) {
+            given.forEach(ends::add);
+        } else if (given.isIntegralNumber()) {
+            ends.add(given);
+        }
+        for (JsonNode end : ends) {
+            if (end.asLong() == chat.endId()) {
+                return settings;
+            }
+        }
+        return settings.set(ENDS, ends.insert(0, chat.endId()));
+    }
+
+    /** Empty where there is no such file. */
+    private static ObjectNode object(Path file) throws IOException {
+        if (!Files.isRegularFile(file)) {
+            return JsonNodeFactory.instance.objectNode();
+        }
+        if (CanonicalJson.read(Files.readString(file), file.toString()) instanceof ObjectNode object) {
+            return object;
+        }
+        throw new FormatException(file + ": a JSON object was expected");
+    }
+}

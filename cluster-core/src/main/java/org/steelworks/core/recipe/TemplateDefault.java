@@ -1,0 +1,108 @@
+package org.steelworks.core.recipe;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.RunSpec;
+
+/**
+ * The value of {@code data.template} in a recipe that does not give it: that of the starting model in a new run, and that of the
+ * run when it resumes. A resolved recipe always holds the value, so it means the same on every machine and in every version.
+ */
+public final class TemplateDefault {
+    /** The recipe key. */
+    public static final String KEY = "data.template";
+
+    private static final Origin OF_MODEL = new Origin(Origin.Kind.DERIVED, "from the starting model's chat template");
+    private static final Origin OF_RUN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
+
+    private TemplateDefault() {}
+
+    /** Whether a recipe fine-tunes and does not give the key. */
+    public static boolean applies(Recipe recipe) {
+        return recipe.settings().stream()
+                .filter(setting -> setting.key().equals(KEY))
+                .map(setting -> setting.origin().kind())
+                .anyMatch(kind -> kind == Origin.Kind.BUILT_IN || kind == Origin.Kind.DERIVED);
+    }
+
+    /**
+     * The recipe for a run that exists.
+     *
+     * @param run the settings of that run
+     */
+    public static Recipe ofRun(Recipe recipe, ScienceSettings run) {
+        String template = run.values().get(KEY);
+        return template != null && applies(recipe) ? with(recipe, template, OF_RUN) : recipe;
+    }
+
+    /** The recipe and its stages as they were resolved by versions in which the default was always {@code qwen}. */
+    public static Recipe ofEarlierVersions(Recipe recipe) {
+        Recipe own = applies(recipe) ? with(recipe, ExamplesSpec.QWEN, OF_RUN) : recipe;
+        return new Recipe(
+                own.spec(),
+                own.settings(),
+                own.stages().stream().map(TemplateDefault::ofEarlierVersions).toList());
+    }
+
+    /**
+     * The recipe and its stages for a new run.
+     *
+     * @param templates gives the default for a starting model
+     */
+    static Recipe ofModel(Recipe recipe, Function<ModelSource, String> templates) {
+        List<Recipe> stages = new ArrayList<>();
+        RunSpec before = null;
+        for (Recipe stage : recipe.stages()) {
+            Recipe resolved = ofModel(stage, before, templates);
+            stages.add(resolved);
+            before = resolved.spec().kind().trains() ? resolved.spec() : before;
+        }
+        return ofModel(new Recipe(recipe.spec(), recipe.settings(), stages), null, templates);
+    }
+
+    /** @param before the stage that will make the starting model, or null */
+    private static Recipe ofModel(Recipe recipe, RunSpec before, Function<ModelSource, String> templates) {
+        if (!applies(recipe)) {
+            return recipe;
+        }
+        ModelSource start = recipe.spec().model();
+        String template;
+        if (before == null) {
+            template = templates.apply(start);
+        } else if (before.kind().tunes()) {
+            ExamplesSpec earlier = before.examples();
+            boolean isOwn = earlier.template().equals(ExamplesSpec.MODEL) || earlier.system() != null;
+            template = isOwn ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
+        } else {
+            String tokenizer = start.tokenizer() != null
+                    ? start.tokenizer()
+                    : before.model().tokenizer();
+            template = templates.apply(new ModelSource(null, start.spec(), null, tokenizer));
+        }
+        return template.equals(recipe.spec().examples().template()) ? recipe : with(recipe, template, OF_MODEL);
+    }
+
+    private static Recipe with(Recipe recipe, String template, Origin origin) {
+        RunSpec spec = recipe.spec();
+        return new Recipe(
+                new RunSpec(
+                        spec.kind(),
+                        spec.model(),
+                        spec.data(),
+                        spec.train(),
+                        spec.examples().withTemplate(template),
+                        spec.objective(),
+                        null,
+                        null,
+                        null,
+                        spec.checkpoint(),
+                        spec.cluster()),
+                recipe.settings().stream()
+                        .map(setting -> setting.key().equals(KEY) ? new Setting(KEY, template, origin) : setting)
+                        .toList(),
+                recipe.stages());
+    }
+}

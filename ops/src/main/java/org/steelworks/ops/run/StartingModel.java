@@ -1,0 +1,64 @@
+package org.steelworks.ops.run;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.data.example.TemplateRule;
+import org.steelworks.data.tokens.ChatTemplateText;
+import org.steelworks.data.tokens.InvalidTokenizer;
+import org.steelworks.eval.model.ModelFolder;
+import org.steelworks.eval.model.TrainedPrompt;
+
+/**
+ * The model that a fine-tuning run begins with. Blocks on the disk.
+ *
+ * @param tokenizer the folder that the recipe names, or else the one that lies with the model
+ * @param template the chat template that the model is used with
+ * @param generation its generation settings; null where it was pretrained here and has none
+ */
+public record StartingModel(
+        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generation) {
+    /** Reads what lies with the weights. */
+    public static StartingModel of(ModelSource model) throws IOException {
+        Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
+        try (ModelFolder folder = ModelFolder.open(Path.of(model.init()))) {
+            Path tokenizer = Optional.ofNullable(named)
+                    .or(folder::tokenizer)
+                    .orElseThrow(() -> new InvalidTokenizer("model.init " + model.init()
+                            + " has no tokenizer with it: name its folder with model.tokenizer"));
+            TrainedPrompt trained = TrainedPrompt.of(folder, named).orElse(null);
+            if (trained != null) {
+                return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
+            }
+            Path files = folder.huggingFace().orElse(null);
+            return new StartingModel(
+                    model,
+                    tokenizer,
+                    ChatTemplateText.in(tokenizer),
+                    files == null ? null : ModelUsage.generationOf(files));
+        }
+    }
+
+    /**
+     * The value of {@code data.template} for a recipe that does not give it.
+     *
+     * @param model without {@code init} where an earlier stage will pretrain it
+     */
+    static String defaultTemplate(ModelSource model) {
+        try {
+            if (model.init() != null) {
+                return TemplateRule.defaultName(of(model).template());
+            }
+            return TemplateRule.defaultName(
+                    model.tokenizer() == null ? Optional.empty() : ChatTemplateText.in(Path.of(model.tokenizer())));
+        } catch (IOException e) {
+            // a recipe may name a tokenizer that is not there yet; the run reads the same files and reports what is
+            // wrong
+            return ExamplesSpec.QWEN;
+        }
+    }
+}
