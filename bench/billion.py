@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Trains the 1.12-billion-parameter configuration on this machine, kills it, resumes it, and compares the bits.
 
-    python bench/billion.py [--steel ./steel] [--work FOLDER] [--sequence 256] [--steps 2] [--threads N]
+    python bench/billion.py [--steel ./steel] [--work FOLDER] [--sequence 256] [--steps 2] [--validate-batches 4] [--threads N]
 
 softmoe_v3/senet, hidden 1792, 18 layers, vocabulary 151,936, fp32, one leaf of one sequence per step, one worker. The first
-run is left alone. The second is killed (kill -9, node and worker) in its last step, when the checkpoint before it is there,
-and resumed. Both must end with the same `steel checkpoint hash` and the same step ledger. Needs about 22 GiB of memory and
+run is left alone and must have exactly one generation. Both validate before the first step and after the last. The second
+run is killed (kill -9, node and worker) in its last step, when the checkpoint before it is there, and resumed.
+Both must end with the same `steel checkpoint hash` and the same step ledger. Needs about 22 GiB of memory and
 45 GB of disk below --work. Prints one JSON object: seconds, the peak resident memory of every process (VmHWM), and of all.
 """
 
@@ -30,7 +31,7 @@ CONFIG = {
 }  # fmt: skip
 RECIPE = """kind: pretrain
 model: {{config: config.json}}
-data: {{train: [{{path: shards}}], sequence_length: {sequence}, order: sequential}}
+data: {{train: [{{path: shards}}], validation: [{{path: validation}}], sequence_length: {sequence}, order: sequential}}
 train:
   steps: {steps}
   global_batch: 1
@@ -39,21 +40,27 @@ train:
   schedule: {{name: cosine, warmup_steps: 1, min_lr: 0.0}}
   precision: fp32
   ignore_index: 151643
-  validate_every: 0
+  validate_every: {steps}
+  validate_batches: {batches}
 checkpoint: {{every_steps: 1, keep: 1}}
 """
 
 
-def prepare(a):
-    os.makedirs(f"{a.work}/shards", exist_ok=True)
-    draw = random.Random(1)
-    tokens = [draw.randrange(151000) for _ in range((a.sequence + 1) * a.steps)]
-    with open(f"{a.work}/shards/billion_process0_0000000000.bin", "wb") as file:
+def write_shard(folder: str, count: int, seed: int) -> None:
+    os.makedirs(folder, exist_ok=True)
+    draw = random.Random(seed)
+    tokens = [draw.randrange(151000) for _ in range(count)]
+    with open(f"{folder}/billion_process0_0000000000.bin", "wb") as file:
         file.write(b"LITPKDS" + struct.pack("<QBQ", 1, 4, len(tokens)) + struct.pack(f"<{len(tokens)}i", *tokens))
+
+
+def prepare(a):
+    write_shard(f"{a.work}/shards", (a.sequence + 1) * a.steps, 1)
+    write_shard(f"{a.work}/validation", (a.sequence + 1) * a.validate_batches, 2)
     with open(f"{a.work}/config.json", "w", encoding="utf-8") as file:
         json.dump(CONFIG, file)
     with open(f"{a.work}/recipe.yaml", "w", encoding="utf-8") as file:
-        file.write(RECIPE.format(sequence=a.sequence, steps=a.steps))
+        file.write(RECIPE.format(sequence=a.sequence, steps=a.steps, batches=a.validate_batches))
 
 
 def children(pid):
@@ -112,6 +119,7 @@ def main():
     parser.add_argument("--work", default="billion")
     parser.add_argument("--sequence", type=int, default=256)
     parser.add_argument("--steps", type=int, default=2)
+    parser.add_argument("--validate-batches", type=int, default=4)
     parser.add_argument("--threads", type=int, default=os.cpu_count())
     a = parser.parse_args()
     a.work = os.path.abspath(a.work)
@@ -124,7 +132,11 @@ def main():
     report["calm_seconds"] = round(time.time() - began)
     calm = outcome(a, f"{a.work}/calm")
     with open(f"{a.work}/calm/metrics.jsonl", encoding="utf-8") as file:
-        report["losses"] = [json.loads(line)["loss"] for line in file]
+        metrics = [json.loads(line) for line in file]
+    report["losses"] = [step["loss"] for step in metrics]
+    report["validation_losses"] = [metrics[0].get("validation_loss_before"), metrics[-1].get("validation_loss")]
+    with open(f"{a.work}/calm/events.jsonl", encoding="utf-8") as file:
+        report["calm_generations"] = len({json.loads(line)["generation"] for line in file} - {None, 0})
     shutil.rmtree(f"{a.work}/calm/checkpoints")
 
     began = time.time()
@@ -144,7 +156,8 @@ def main():
     report["all_processes_peak_gib"] = round((largest[0] + max(p for p in peaks.values() if p < GIB)) / GIB, 2)
     print(json.dumps(report, indent=1))
     shutil.rmtree(a.work)
-    return 0 if report["equal_hash"] and report["equal_ledger"] and report["second_run"] == "killed" else 1
+    undisturbed = report["calm_generations"] == 1 and None not in report["validation_losses"]
+    return 0 if undisturbed and report["equal_hash"] and report["equal_ledger"] and report["second_run"] == "killed" else 1
 
 
 if __name__ == "__main__":

@@ -48,8 +48,11 @@ def load(a):
     import transformers
 
     torch.set_num_threads(a.threads)
-    # models with mixtures come with their own modelling file, which steel export wrote
-    return transformers.AutoModelForCausalLM.from_pretrained(a.model, trust_remote_code=True).eval()
+    # models with mixtures come with their own modelling file, which steel export wrote;
+    # sft may be given a downloaded model, whose code is never run
+    return transformers.AutoModelForCausalLM.from_pretrained(
+        a.model, trust_remote_code=a.case != "sft", torch_dtype=torch.float32
+    ).eval()
 
 
 def pace(write, new_tokens):
@@ -192,6 +195,7 @@ def tune(a):
         learnt.append(count)
     return {
         "learnt_tokens_per_second": sum(learnt[1:]) / sum(seconds[1:]),
+        "seconds": sum(seconds[1:]),
         "first_loss": losses[0],
         "peak_rss_mb": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024,
     }

@@ -26,6 +26,10 @@ record SteelTraining(Path steel, int workers, int threads) {
      * @param process with the peaks of its workers
      */
     record Run(List<JsonNode> steps, ChildRun process) {
+        double firstLoss() {
+            return steps.get(0).path("loss").asDouble();
+        }
+
         /** Of all steps but the first, which allocates. */
         double sumOfLater(String field) {
             return steps.stream()
@@ -59,6 +63,16 @@ record SteelTraining(Path steel, int workers, int threads) {
         }
         TemporaryFolder.delete(dir);
         return new Run(steps, child);
+    }
+
+    /** Examples as the model sees them, one JSON object a line, for a baseline to train on. */
+    String rows(Path recipe, Path folder) throws IOException {
+        return ChildRun.of(
+                        List.of(steel.toString(), "data", "show", recipe.toString(), "--json"),
+                        Map.of(),
+                        folder,
+                        folder.resolve("show.log"))
+                .output();
     }
 
     /** What {@code steel plan} says of a recipe. */

@@ -21,6 +21,8 @@ import org.steelworks.core.spec.TrainSpec;
  */
 public record TorchBaseline(String python, Path script) {
     private static final ObjectMapper JSON = new ObjectMapper();
+    /** Both first losses are of the same weights and rows in fp32, so only the order of sums differs. */
+    private static final double LOSS_TOLERANCE = 1e-3;
 
     public TorchBaseline {
         if (!Files.isReadable(script)) {
@@ -91,6 +93,35 @@ public record TorchBaseline(String python, Path script) {
                 "--texts"));
         texts.forEach(number -> arguments.add(Integer.toString(number)));
         return run(arguments, offline(folder), folder).path("seconds");
+    }
+
+    /**
+     * SFT with transformers.
+     *
+     * @param firstLoss of our first step on the same rows
+     * @throws BenchFailure where its first loss is another
+     */
+    JsonNode tune(Path model, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
+            throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--case", "sft", "--rows", rows.toString()));
+        arguments.addAll(List.of("--model", model.toAbsolutePath().toString(), "--threads", Integer.toString(threads)));
+        arguments.addAll(List.of("--micro", Integer.toString(microBatch), "--batch", Integer.toString(batch)));
+        JsonNode measured = run(arguments, offline(folder), folder);
+        double theirLoss = measured.path("first_loss").asDouble();
+        if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {
+            throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss
+                    + " with transformers: they did not train the same, so their rates say nothing");
+        }
+        return measured;
+    }
+
+    /** Whether the interpreter starts and has transformers. This script must be {@code bench/model_baseline.py}. */
+    public boolean hasTransformers(Path folder) throws IOException {
+        try {
+            return programs(folder).contains("transformers");
+        } catch (BenchFailure noPython) {
+            return false;
+        }
     }
 
     /** For scripts that load models: nothing is asked of the net, and what they keep goes with the folder. */

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.steelworks.core.model.ParameterTable;
@@ -20,9 +19,6 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class TuningBench {
     private static final String RIVAL = "transformers";
-    /** Losses of the first step are those of the same weights. */
-    private static final double TOLERANCE = 1e-3;
-
     private static final int ROW = 512;
     private static final int MICRO_BATCH = 4;
     /** Examples of a step, whether or not they share rows. */
@@ -79,7 +75,7 @@ public final class TuningBench {
         Path alone = recipe(folder, "none", EXAMPLES);
         boolean beside = baseline != null && baseline.programs(folder).contains(RIVAL);
         if (beside) {
-            Files.writeString(folder.resolve("rows.jsonl"), rows(alone, folder));
+            Files.writeString(folder.resolve("rows.jsonl"), training.rows(alone, folder));
         }
         List<Sample> single = new ArrayList<>();
         List<Sample> packed = new ArrayList<>();
@@ -91,8 +87,7 @@ public final class TuningBench {
             packed.add(sample(training.run(apart, folder)));
             say(pair, "steel with packing: apart", packed);
             if (beside) {
-                theirs.add(
-                        baselineSample(folder, run.steps().get(0).path("loss").asDouble()));
+                theirs.add(baselineSample(folder, run.firstLoss()));
                 say(pair, RIVAL, theirs);
             }
         }
@@ -154,16 +149,6 @@ public final class TuningBench {
                         .formatted(ROW, packing, steps + 1, rows, MICRO_BATCH));
     }
 
-    /** Examples as the model sees them, for whoever trains on them in another way. */
-    private String rows(Path recipe, Path folder) throws IOException {
-        return ChildRun.of(
-                        List.of(training.steel().toString(), "data", "show", recipe.toString(), "--json"),
-                        Map.of(),
-                        folder,
-                        folder.resolve("show.log"))
-                .output();
-    }
-
     private static Sample sample(SteelTraining.Run run) {
         return new Sample(
                 run.sumOfLater("learnt_tokens") / run.sumOfLater("seconds"),
@@ -171,27 +156,14 @@ public final class TuningBench {
     }
 
     private Sample baselineSample(Path folder, double firstLoss) throws IOException {
-        JsonNode measured = baseline.run(
-                List.of(
-                        "--case",
-                        "sft",
-                        "--model",
-                        folder.resolve("model").toString(),
-                        "--rows",
-                        folder.resolve("rows.jsonl").toString(),
-                        "--threads",
-                        Integer.toString(training.threads()),
-                        "--micro",
-                        Integer.toString(MICRO_BATCH),
-                        "--batch",
-                        Integer.toString(EXAMPLES)),
-                TorchBaseline.offline(folder),
+        JsonNode measured = baseline.tune(
+                folder.resolve("model"),
+                folder.resolve("rows.jsonl"),
+                training.threads(),
+                MICRO_BATCH,
+                EXAMPLES,
+                firstLoss,
                 folder);
-        double theirLoss = measured.path("first_loss").asDouble();
-        if (!(Math.abs(theirLoss - firstLoss) < TOLERANCE)) {
-            throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss + " with " + RIVAL
-                    + ": they did not train the same, so their rates say nothing");
-        }
         return new Sample(
                 measured.path("learnt_tokens_per_second").asDouble(),
                 measured.path("peak_rss_mb").asDouble());

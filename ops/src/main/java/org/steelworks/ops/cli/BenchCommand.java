@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
@@ -13,6 +14,7 @@ import org.steelworks.ops.bench.EvalBench;
 import org.steelworks.ops.bench.ExchangeBench;
 import org.steelworks.ops.bench.ExchangeComparison;
 import org.steelworks.ops.bench.GenerateBench;
+import org.steelworks.ops.bench.ModelTuningBench;
 import org.steelworks.ops.bench.Rival;
 import org.steelworks.ops.bench.RolloutBench;
 import org.steelworks.ops.bench.ServeBench;
@@ -24,6 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** {@code steel bench}: measures this machine, alone or beside PyTorch in the same run. */
@@ -341,19 +344,47 @@ final class BenchCommand implements Runnable {
     @Command(
             name = "sft",
             description = "Learnt tokens per second of fine-tuning, one example a row and packed, beside transformers.",
-            mixinStandardHelpOptions = true)
+            mixinStandardHelpOptions = true,
+            footer = {
+                "",
+                "With --model: tokens per second and peak memory of SFT of that model in fp32, beside transformers where"
+                        + " Python has it, and beside what steel plan predicts. --threads then defaults to all cores."
+            })
     int sft(
             @Mixin BenchPairs pairing,
             @Mixin Known model,
             @Option(
+                            names = "--model",
+                            paramLabel = "MODEL",
+                            description =
+                                    "Pretrained model to measure instead of a random one: a Hugging Face folder or owner/name.")
+                    String pretrained,
+            @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
-                            description = "Timed steps of 32 examples (default: ${DEFAULT-VALUE}).")
+                            description = "Timed steps of 32 examples, of 8 with --model (default: ${DEFAULT-VALUE}).")
                     int steps)
             throws IOException {
-        TorchBaseline programs = pairing.programs();
         Path steel = BenchPairs.home().resolve("steel");
+        if (pretrained != null) {
+            ParseResult given = spec.commandLine().getParseResult().subcommand();
+            if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(given::hasMatchedOption)) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "--hidden, --layers and --vocab shape a random model: leave them out with --model");
+            }
+            int threads = given.hasMatchedOption("--threads")
+                    ? model.threads
+                    : Runtime.getRuntime().availableProcessors();
+            Path folder = Path.of(pretrained);
+            TorchBaseline transformers = pairing.transformers();
+            return pairing.measure(
+                    transformers,
+                    new ModelTuningBench(
+                            steel, folder, threads, steps, transformers, pairing.pairs(1), pairing::progress)::run);
+        }
+        TorchBaseline programs = pairing.programs();
         return pairing.measure(
                 programs,
                 new TuningBench(steel, model.spec(), model.threads, steps, programs, pairing.pairs(), pairing::progress)

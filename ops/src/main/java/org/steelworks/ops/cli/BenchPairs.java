@@ -2,6 +2,7 @@ package org.steelworks.ops.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.ops.bench.DataComparison;
 import org.steelworks.ops.bench.TemporaryFolder;
@@ -12,6 +13,8 @@ import picocli.CommandLine.Spec;
 
 /** Options of every bench, and how it is run: in a folder of its own, with a report on the machine. */
 final class BenchPairs {
+    private static final int PAIRS = 5;
+
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
@@ -33,8 +36,8 @@ final class BenchPairs {
     @Option(
             names = "--pairs",
             paramLabel = "N",
-            description = "Measure so often and take the median (default: ${DEFAULT-VALUE}).")
-    private int pairs = 5;
+            description = "Measure so often and take the median (default: 5; 1 for sft --model).")
+    private Integer pairs;
 
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
@@ -49,7 +52,11 @@ final class BenchPairs {
     }
 
     int pairs() {
-        return pairs;
+        return pairs(PAIRS);
+    }
+
+    int pairs(int byDefault) {
+        return pairs == null ? byDefault : pairs;
     }
 
     /** The PyTorch baseline; null for none. */
@@ -62,6 +69,26 @@ final class BenchPairs {
         return baseline ? new TorchBaseline(python, script("model_baseline.py")) : null;
     }
 
+    /** The baseline with transformers, also without {@code --baseline} where Python has it; null otherwise. */
+    TorchBaseline transformers() throws IOException {
+        Path file = script("model_baseline.py");
+        if (baseline || Files.isReadable(file)) {
+            TorchBaseline programs = new TorchBaseline(python, file);
+            try (TemporaryFolder folder = TemporaryFolder.create()) {
+                if (programs.hasTransformers(folder.path())) {
+                    return programs;
+                }
+            }
+        }
+        String missing = python
+                + " has no transformers: pip install torch==2.7.1 transformers==4.51.3, or name another interpreter with --python";
+        if (baseline) {
+            throw new CommandFailure(CommandFailure.USAGE, missing);
+        }
+        progress("The baseline is left out, because " + missing);
+        return null;
+    }
+
     DataComparison.Tools dataTools() {
         return new DataComparison.Tools(home().resolve("steel"), baseline ? python : null, script("data_baseline.py"));
     }
@@ -71,7 +98,7 @@ final class BenchPairs {
     }
 
     int measure(TorchBaseline torch, Measurement measurement) throws IOException {
-        if (pairs < 1) {
+        if (pairs() < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--pairs " + pairs + ": at least one is measured");
         }
         try (TemporaryFolder folder = TemporaryFolder.create()) {
