@@ -3,7 +3,7 @@
 # that is what a bf16 product with fp32 sums means.
 
 def widened(self: __torch__.Kernels, x: Tensor, dims: Tensor) -> bool:
-  return ops.prim.dtype(x) == 15 and int(dims[8]) == 1
+  return ops.prim.dtype(x) == 15 and (self).widens(dims, )
 
 # x w^T + bias, of any number of leading dimensions; differentiable.
 def linear(self: __torch__.Kernels, x: Tensor, w_OK: Tensor, bias: Optional[Tensor], dims: Tensor) -> Tensor:
@@ -24,14 +24,16 @@ def matmul(self: __torch__.Kernels, a: Tensor, b: Tensor, dims: Tensor) -> Tenso
     r = torch.matmul(a, b)
   return r
 
-# h + x w^T; h is fp32.
-def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, dims: Tensor) -> Tensor:
+# h + x w^T + bias; h is fp32.
+def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, bias: Optional[Tensor], dims: Tensor) -> Tensor:
   D = torch.size(w_DK, 0)
   if ops.prim.dtype(x) == 6:
     K = torch.size(w_DK, 1)
     r = torch.view_as(torch.addmm(torch.view(h_BSD, [-1, D]), torch.view(x, [-1, K]), torch.t(w_DK)), h_BSD)
+    if bias is not None:
+      torch.add_(r, bias)
   else:
-    r = torch.add(h_BSD, torch.view_as((self).linear(x, w_DK, None, dims, ), h_BSD))
+    r = torch.add(h_BSD, torch.view_as((self).linear(x, w_DK, bias, dims, ), h_BSD))
   return r
 
 # g w: the gradient of a product's input.
@@ -49,6 +51,12 @@ def add_product(self: __torch__.Kernels, sum_OK: Tensor, g_NO: Tensor, x_NK: Ten
   else:
     r = (self).store(sum_OK, torch.mm(torch.t(g_NO), x_NK), mode, )
   return r
+
+# sum = mode * sum + the sum of g's rows, in fp32: the gradient of a product's bias, where the model has one.
+def add_bias_gradient(self: __torch__.Kernels, sum_O: Tensor, g_NO: Tensor, mode: Tensor) -> Tensor:
+  if torch.numel(sum_O) != 0:
+    stored = (self).store(sum_O, torch.sum(g_NO, [0], False, dtype=6), mode, )
+  return sum_O
 
 # [.., D] -> [.., 1].
 def reciprocal_rms(self: __torch__.Kernels, h: Tensor, eps: Tensor) -> Tensor:

@@ -1,25 +1,6 @@
 # One decoder layer with grouped-query attention: forward and backward, both by hand but for the mixtures' feed-forward part.
 # B sequences, S positions, N = B * S, T cached positions, D width, H heads, K key/value heads, E head size, I inner width of an mlp.
-# dims = [D, H, K, I, experts, slots of an expert, kind of mixture (0 raw, 1 .. 3 softmoe_v1 .. v3), senet (1) or raw (0),
-#         whether bf16 products are made in fp32 (1)].
-# matmul = q, k, v weights; q, k, v biases; o; feed-forward matrices; gating or score. Its type is the type of all products; the
-# residual stream is fp32. plain = the two RMSNorm gains, for softmoe_v3 phi and its scale; always fp32.
-
-def matmul_parts(self: __torch__.Kernels, matmul: Tensor, dims: Tensor) -> List[Tensor]:
-  D = int(dims[0])
-  QKV = D + 2 * int(dims[2]) * (D // int(dims[1]))
-  sizes = annotate(List[int], [QKV * D, QKV, D * D])
-  return torch.split_with_sizes(matmul, torch.add(sizes, (self).feed_forward_sizes(dims, )))
-
-def plain_parts(self: __torch__.Kernels, plain: Tensor, dims: Tensor) -> List[Tensor]:
-  D = int(dims[0])
-  sizes = annotate(List[int], [D, D])
-  if int(dims[6]) == 3:
-    torch.append(sizes, D * int(dims[4]) * int(dims[5]))
-    torch.append(sizes, 1)
-  else:
-    pass
-  return torch.split_with_sizes(plain, sizes)
+# layout.ts describes dims and the parts of the vectors matmul and plain. The residual stream is fp32.
 
 # In place: (x1, x2) -> (x1 cos - sign x2 sin, x2 cos + sign x1 sin), x1 and x2 the halves of a head; -1 turns back.
 # cos and sin are [S, E], or [B, S, E] where each row has positions of its own.
@@ -34,19 +15,19 @@ def turn(self: __torch__.Kernels, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor
 
 # Query, key and value of all heads, [B, S, H + 2 K, E]; query and key are turned.
 def heads(self: __torch__.Kernels, h_BSD: Tensor, r_BS1: Tensor, parts: List[Tensor], gain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor) -> Tensor:
-  D = int(dims[0])
-  H = int(dims[1])
-  K = int(dims[2])
+  D = (self).width(dims, )
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
   x = torch.to((self).normed(h_BSD, r_BS1, gain, ), ops.prim.dtype(parts[0]))
-  qkv = (self).linear(x, torch.view(parts[0], [-1, D]), parts[1], dims, )
-  all_BSHE = torch.view(qkv, [torch.size(h_BSD, 0), torch.size(h_BSD, 1), H + 2 * K, D // H])
+  qkv = (self).linear(x, torch.view(parts[0], [-1, D]), (self).present(parts[1], ), dims, )
+  all_BSHE = torch.view(qkv, [torch.size(h_BSD, 0), torch.size(h_BSD, 1), H + 2 * K, (self).head_size(dims, )])
   turned = (self).turn(torch.slice(all_BSHE, 2, 0, H + K), cos, sin, 1., )
   return all_BSHE
 
 # Query [B, H, S, E], key and value [B, H, S, E]: key or value head k serves query heads k * groups .. (k + 1) * groups - 1.
 def query_key_value(self: __torch__.Kernels, heads_BSHE: Tensor, dims: Tensor) -> List[Tensor]:
-  H = int(dims[1])
-  K = int(dims[2])
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
   query = torch.transpose(torch.slice(heads_BSHE, 2, 0, H), 1, 2)
   key = torch.transpose(torch.slice(heads_BSHE, 2, H, H + K), 1, 2)
   value = torch.transpose(torch.slice(heads_BSHE, 2, H + K, H + 2 * K), 1, 2)
@@ -73,8 +54,8 @@ def add_groups(self: __torch__.Kernels, x_BSHE: Tensor, kv: int) -> Tensor:
 
 # h + attended o.
 def add_attended(self: __torch__.Kernels, h_BSD: Tensor, attended_BHSE: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
-  o = torch.to(torch.reshape(torch.transpose(attended_BHSE, 1, 2), torch.size(h_BSD)), ops.prim.dtype(parts[2]))
-  return (self).add_linear(h_BSD, o, torch.view(parts[2], [int(dims[0]), -1]), dims, )
+  o = torch.to(torch.reshape(torch.transpose(attended_BHSE, 1, 2), [torch.size(h_BSD, 0), torch.size(h_BSD, 1), -1]), ops.prim.dtype(parts[2]))
+  return (self).add_linear(h_BSD, o, torch.view(parts[2], [(self).width(dims, ), -1]), (self).present(parts[3], ), dims, )
 
 # Attention of [B, H, S, E], causal or to all keys: [attended, log-sum-exps]. Log-sum-exps are as the device's backward pass wants them.
 def attend(self: __torch__.Kernels, query: Tensor, key: Tensor, value: Tensor, causal: bool) -> List[Tensor]:
@@ -174,7 +155,7 @@ def apart_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain:
 
 # Given the gradients of the layer's output and of y: that of h1 [B, S, D] and that of what attention gave [B, H, S, E].
 def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h1_BSD: Tensor, attended: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> List[Tensor]:
-  D = int(dims[0])
+  D = (self).width(dims, )
   parts = (self).matmul_parts(matmul, dims, )
   sums = (self).matmul_parts(sum_matmul, dims, )
   gains = (self).plain_parts(plain, dims, )
@@ -182,16 +163,17 @@ def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
   T = ops.prim.dtype(matmul)
   dh1 = (self).norm_backward(dy_BSD, h1_BSD, r1, gains[1], gain_sums[1], g_BSD, mode, )
   dh1_ND = torch.to(torch.view(dh1, [-1, D]), T)
-  o_ND = torch.to(torch.reshape(torch.transpose(attended, 1, 2), [-1, D]), T)
-  stored = (self).add_product(torch.view(sums[2], [D, D]), dh1_ND, o_ND, mode, dims, )
-  do_ND = torch.to((self).product_back(dh1_ND, torch.view(parts[2], [D, D]), dims, ), ops.prim.dtype(attended))
+  o_ND = torch.to(torch.reshape(torch.transpose(attended, 1, 2), [torch.size(dh1_ND, 0), -1]), T)
+  stored = (self).add_product(torch.view(sums[2], [D, -1]), dh1_ND, o_ND, mode, dims, )
+  bias = (self).add_bias_gradient(sums[3], dh1_ND, mode, )
+  do_ND = torch.to((self).product_back(dh1_ND, torch.view(parts[2], [D, -1]), dims, ), ops.prim.dtype(attended))
   return [dh1, torch.transpose(torch.view(do_ND, torch.size(torch.transpose(attended, 1, 2))), 1, 2)]
 
 # Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
 def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
-  D = int(dims[0])
-  H = int(dims[1])
-  K = int(dims[2])
+  D = (self).width(dims, )
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
   parts = (self).matmul_parts(matmul, dims, )
   sums = (self).matmul_parts(sum_matmul, dims, )
   gains = (self).plain_parts(plain, dims, )
@@ -204,7 +186,7 @@ def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD:
   turned = (self).turn(torch.slice(dheads, 2, 0, H + K), cos, sin, -1., )
   d_NO = torch.view(dheads, [torch.size(h_BSD, 0) * torch.size(h_BSD, 1), -1])
   x_ND = torch.to(torch.view((self).normed(h_BSD, r, gains[0], ), [-1, D]), T)
-  bias = (self).store(sums[1], torch.sum(d_NO, [0], False, dtype=6), mode, )
+  bias = (self).add_bias_gradient(sums[1], d_NO, mode, )
   weight = (self).add_product(torch.view(sums[0], [-1, D]), d_NO, x_ND, mode, dims, )
   dx = torch.view_as(torch.to((self).product_back(d_NO, torch.view(parts[0], [-1, D]), dims, ), 6), h_BSD)
   return (self).norm_backward(dx, h_BSD, r, gains[0], gain_sums[0], dh1, mode, )
@@ -228,8 +210,8 @@ def apart_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD
 # Attention of one sequence's S new positions to all so far. Keys and values of positions past .. past + S are written into
 # its cache [1, K, T, E].
 def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, values: Tensor, past: int, dims: Tensor) -> Tensor:
-  H = int(dims[1])
-  K = int(dims[2])
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
   S = torch.size(heads_1SHE, 1)
   query = torch.transpose(torch.slice(heads_1SHE, 2, 0, H), 1, 2)
   torch.copy_(torch.slice(keys, 2, past, past + S), torch.transpose(torch.slice(heads_1SHE, 2, H, H + K), 1, 2))
@@ -255,21 +237,21 @@ def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   if torch.size(h_BSD, 0) == 1:
     attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
   else:
-    attended = torch.zeros_like(torch.transpose(torch.slice(heads_BSHE, 2, 0, int(dims[1])), 1, 2))
+    attended = torch.zeros_like(torch.transpose(torch.slice(heads_BSHE, 2, 0, (self).query_heads(dims, )), 1, 2))
     for b in range(n):
       row = (self).attend_cached(torch.slice(heads_BSHE, 0, b, b + 1), caches[b], caches[n + b], int(pasts[b]), dims, )
       torch.copy_(torch.slice(attended, 0, b, b + 1), row)
   h1 = (self).add_attended(h_BSD, attended, parts, dims, )
   y = (self).normed(h1, (self).reciprocal_rms(h1, eps, ), plains[1], )
-  if int(dims[7]) == 0 and int(dims[6]) < 2:
+  if not (self).senet(dims, ) and (self).mixture_kind(dims, ) < 2:
     r = (self).dense_forward(y, h1, matmul, dims, )[0]
-  elif int(dims[6]) < 2:
-    r = torch.add(h1, (self).mixture(y, torch.slice(parts, 3), torch.slice(plains, 2), dims, ))
+  elif (self).mixture_kind(dims, ) < 2:
+    r = torch.add(h1, (self).mixture(y, (self).feed_forward_parts(matmul, dims, ), torch.slice(plains, 2), dims, ))
   else:
     # A mixture over whole sequences multiplies batches of matrices, and there a place has bits of its own.
     r = h1
     for b in range(n):
-      mixed = (self).mixture(torch.slice(y, 0, b, b + 1), torch.slice(parts, 3), torch.slice(plains, 2), dims, )
+      mixed = (self).mixture(torch.slice(y, 0, b, b + 1), (self).feed_forward_parts(matmul, dims, ), torch.slice(plains, 2), dims, )
       torch.add_(torch.slice(r, 0, b, b + 1), mixed)
   return r
 

@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.huggingface;
 
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
@@ -41,12 +42,16 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
         row(text, "parameters", ParameterTable.of(spec).elements());
         row(text, "layers", spec.layers());
         row(text, "hidden size", spec.hiddenSize());
-        row(text, "inner size", spec.innerSize());
-        row(text, "attention heads / key-value heads", spec.heads() + " / " + spec.kvHeads());
+        row(text, "inner size", spec.feedForward().innerSize());
+        row(
+                text,
+                "attention heads / key-value heads",
+                spec.attention().heads() + " / " + spec.attention().kvHeads());
         row(
                 text,
                 "feed-forward",
-                spec.feedForward().key() + " with " + spec.mlp().key() + " experts");
+                spec.feedForward().kind().key() + " with "
+                        + spec.feedForward().mlp().key() + " experts");
         row(text, "vocabulary", spec.vocabSize());
         row(text, "longest sequence", spec.maxPositions());
         row(text, "weights", HuggingFaceConfig.torchName(dtype));
@@ -70,7 +75,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
     }
 
     private static void usage(StringBuilder text, ModelSpec spec, boolean tokenizer) {
-        String trust = HuggingFaceConfig.isPlainQwen2(spec) ? "" : ", trust_remote_code=True";
+        String trust = ModelFamilies.of(spec).needsModellingFile() ? ", trust_remote_code=True" : "";
         text.append("\n## Use\n\n```python\nfrom transformers import AutoModelForCausalLM")
                 .append(tokenizer ? ", AutoTokenizer" : "")
                 .append("\n\nmodel = AutoModelForCausalLM.from_pretrained(\"PATH\"")

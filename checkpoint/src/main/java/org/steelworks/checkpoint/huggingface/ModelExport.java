@@ -23,6 +23,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsWriter;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -139,7 +140,7 @@ public final class ModelExport {
         small.put(
                 "generation_config.json",
                 json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
-        if (!HuggingFaceConfig.isPlainQwen2(spec)) {
+        if (ModelFamilies.of(spec).needsModellingFile()) {
             small.put(HuggingFaceConfig.MODELLING_FILE, resource(HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
@@ -194,9 +195,9 @@ public final class ModelExport {
     /** Reads the folder as an import would and compares every stored byte with the source. */
     private void compare(ModelSpec spec, WeightSource weights, Path folder) throws IOException {
         ModelSpec read = ModelImport.readSpec(folder);
-        if (!read.equals(HuggingFaceConfig.stated(spec))) {
-            throw new FormatException(
-                    folder + ": config.json reads back as " + read + ", written was " + HuggingFaceConfig.stated(spec));
+        ModelSpec written = ModelFamilies.of(spec).exported(spec);
+        if (!read.equals(written)) {
+            throw new FormatException(folder + ": config.json reads back as " + read + ", written was " + written);
         }
         ElementType type = ElementType.of(settings.dtype());
         Pieces pieces = new Pieces(type);

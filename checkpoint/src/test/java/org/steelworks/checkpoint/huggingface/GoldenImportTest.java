@@ -38,8 +38,8 @@ class GoldenImportTest {
         Path out = folder.resolve(name);
         ModelCard card = new ModelCard(name, List.of(), List.of());
         try (ModelImport source = ModelImport.open(golden)) {
-            assertThat(source.spec().feedForward()).isEqualTo(FeedForwardKind.RAW);
-            assertThat(source.spec().innerSize()).isEqualTo(18);
+            assertThat(source.spec().feedForward().kind()).isEqualTo(FeedForwardKind.RAW);
+            assertThat(source.spec().feedForward().innerSize()).isEqualTo(18);
             new ModelExport(new ModelExport.Settings(DType.F32, 100_000, null, card))
                     .export(source.spec(), source, out);
             try (ModelImport written = ModelImport.open(out, source.spec())) {

@@ -47,7 +47,7 @@ class ModelImportTest {
     void shouldReadOneFileAndShardsAlike() throws IOException {
         try (ModelImport single = ModelImport.open(TinyModels.folder("f32"));
                 ModelImport sharded = ModelImport.open(TinyModels.folder("sharded"))) {
-            assertThat(single.spec().kvHeads()).isEqualTo(1);
+            assertThat(single.spec().attention().kvHeads()).isEqualTo(1);
             assertThat(single.table().parameters()).hasSize(27);
             for (Parameter parameter : single.table().parameters()) {
                 assertThat(sharded.tensor(parameter.name()).bytes())
@@ -109,7 +109,8 @@ class ModelImportTest {
                         + " \"mlp_type\": \"raw\", \"auto_map\": {\"AutoConfig\": \"configuration_steel.SteelConfig\"},");
         ModelSpec published = ModelImport.readSpec(model);
 
-        assertThat(published.innerSize()).isEqualTo(own.innerSize());
+        assertThat(published.feedForward().innerSize())
+                .isEqualTo(own.feedForward().innerSize());
         ModelImport.open(TinyModels.folder("f32"), published).close();
     }
 

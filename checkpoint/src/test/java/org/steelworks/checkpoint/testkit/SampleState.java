@@ -17,8 +17,10 @@ import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 
 /** Training states whose every number is known: small whole numbers times a quarter, by vector, element, part and step. */
 public final class SampleState {
@@ -34,25 +36,16 @@ public final class SampleState {
     private SampleState() {}
 
     static ModelSpec spec(int vocabulary, int hidden) {
-        return new ModelSpec(
-                vocabulary,
-                hidden,
-                8,
-                2,
-                1,
-                2,
-                1,
-                16,
-                0.02,
-                1e-6,
-                1e4,
-                false,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                1,
-                2);
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(hidden)
+                .layers(1)
+                .maxPositions(16)
+                .heads(2, 1)
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.RAW, MlpKind.RAW, 8, 2, 1, 1))
+                .rope(RopeSpec.unscaled(1e4))
+                .tokenIds(1, 2)
+                .build();
     }
 
     public static CheckpointFacts facts(long step, ModelSpec spec) {

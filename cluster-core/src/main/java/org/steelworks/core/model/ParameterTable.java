@@ -5,6 +5,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
@@ -12,7 +13,7 @@ import org.steelworks.core.tensor.Shape;
 
 /**
  * All parameters of a model with their Hugging Face names and their places in the flat vectors; a function of the
- * {@link ModelSpec} alone. The order inside a vector is the order in which the kernels split it: query, key and value
+ * {@link ModelSpec} alone. The order inside a vector is that of {@link LayerPart}, in which the kernels split it: query, key and value
  * stand together so that one product computes all three, and so do gate and up.
  */
 public final class ParameterTable {
@@ -20,6 +21,7 @@ public final class ParameterTable {
     private final List<FlatVector> vectors = new ArrayList<>();
     private final List<Parameter> parameters = new ArrayList<>();
     private final Map<String, Parameter> byName = new HashMap<>();
+    private final Map<LayerPart, Long> partLengths = new EnumMap<>(LayerPart.class);
 
     private ParameterTable(ModelSpec spec) {
         this.spec = spec;
@@ -69,6 +71,11 @@ public final class ParameterTable {
         return byName.get(name);
     }
 
+    /** Elements of a part of each decoder layer; 0 where the model lacks it. */
+    public long length(LayerPart part) {
+        return partLengths.getOrDefault(part, 0L);
+    }
+
     /** Number of trainable elements. */
     public long elements() {
         return vectors.stream().mapToLong(FlatVector::length).sum();
@@ -83,72 +90,95 @@ public final class ParameterTable {
 
     private void addLayer(int layer) {
         String prefix = "model.layers." + layer + ".";
-        int d = spec.hiddenSize();
-        int kv = spec.kvHeads() * spec.headSize();
+        Shape width = Shape.of(spec.hiddenSize());
         Section section = new Section(layer + 1);
-        section.add(VectorKind.MATMUL, prefix + "self_attn.q_proj.weight", Shape.of(d, d), linear());
-        section.add(VectorKind.MATMUL, prefix + "self_attn.k_proj.weight", Shape.of(kv, d), linear());
-        section.add(VectorKind.MATMUL, prefix + "self_attn.v_proj.weight", Shape.of(kv, d), linear());
-        section.add(VectorKind.MATMUL, prefix + "self_attn.q_proj.bias", Shape.of(d), Parameter.Init.ZERO);
-        section.add(VectorKind.MATMUL, prefix + "self_attn.k_proj.bias", Shape.of(kv), Parameter.Init.ZERO);
-        section.add(VectorKind.MATMUL, prefix + "self_attn.v_proj.bias", Shape.of(kv), Parameter.Init.ZERO);
-        section.add(VectorKind.MATMUL, prefix + "self_attn.o_proj.weight", Shape.of(d, d), linear());
-        section.add(VectorKind.FP32, prefix + "input_layernorm.weight", Shape.of(d), Parameter.Init.ONE);
-        section.add(VectorKind.FP32, prefix + "post_attention_layernorm.weight", Shape.of(d), Parameter.Init.ONE);
+        addAttention(section, prefix + "self_attn.");
+        section.add(LayerPart.INPUT_GAIN, prefix + "input_layernorm.weight", width, Parameter.Init.ONE);
+        section.add(
+                LayerPart.POST_ATTENTION_GAIN, prefix + "post_attention_layernorm.weight", width, Parameter.Init.ONE);
         addFeedForward(section, prefix + "mlp.");
+        addMixture(section, prefix + "mlp.");
         section.close();
+    }
+
+    private void addAttention(Section section, String prefix) {
+        AttentionSpec attention = spec.attention();
+        int d = spec.hiddenSize();
+        for (String name : List.of("q_proj", "k_proj", "v_proj")) {
+            long rows = name.equals("q_proj") ? attention.queryWidth() : attention.kvWidth();
+            section.add(LayerPart.QKV, prefix + name + ".weight", Shape.of(rows, d), linear());
+            if (attention.bias() != AttentionSpec.Bias.NONE) {
+                section.add(LayerPart.QKV_BIAS, prefix + name + ".bias", Shape.of(rows), Parameter.Init.ZERO);
+            }
+        }
+        section.add(LayerPart.OUTPUT, prefix + "o_proj.weight", Shape.of(d, attention.queryWidth()), linear());
+        if (attention.bias() == AttentionSpec.Bias.ALL) {
+            section.add(LayerPart.OUTPUT_BIAS, prefix + "o_proj.bias", Shape.of(d), Parameter.Init.ZERO);
+        }
+        if (attention.qkNorm()) {
+            Shape head = Shape.of(attention.headSize());
+            section.add(LayerPart.QUERY_GAIN, prefix + "q_norm.weight", head, Parameter.Init.ONE);
+            section.add(LayerPart.KEY_GAIN, prefix + "k_norm.weight", head, Parameter.Init.ONE);
+        }
     }
 
     /** Equal matrices of all experts stand together: one product, or one batched product, computes them all. */
     private void addFeedForward(Section section, String prefix) {
         int d = spec.hiddenSize();
-        int inner = spec.innerSize();
-        if (spec.mlp() == MlpKind.RAW) {
-            addOfExperts(section, prefix, "gate_proj.weight", Shape.of(inner, d));
-            addOfExperts(section, prefix, "up_proj.weight", Shape.of(inner, d));
-        } else {
-            addOfExperts(section, prefix, "gate_up_proj.weight", Shape.of(inner, d));
-            addOfExperts(section, prefix, "up_proj.weight", Shape.of(inner, d));
-            addOfExperts(section, prefix, "gate_down_proj.weight", Shape.of(d, inner));
+        int inner = spec.feedForward().innerSize();
+        boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
+        addOfExperts(
+                section,
+                LayerPart.MLP_IN,
+                prefix,
+                senet ? "gate_up_proj.weight" : "gate_proj.weight",
+                Shape.of(inner, d));
+        addOfExperts(section, LayerPart.MLP_IN, prefix, "up_proj.weight", Shape.of(inner, d));
+        if (senet) {
+            addOfExperts(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, inner));
         }
-        addOfExperts(section, prefix, "down_proj.weight", Shape.of(d, inner));
-        addMixture(section, prefix);
+        addOfExperts(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, inner));
+        if (spec.feedForward().bias()) {
+            section.add(LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
+            section.add(LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(inner), Parameter.Init.ZERO);
+            section.add(LayerPart.MLP_OUT_BIAS, prefix + "down_proj.bias", Shape.of(d), Parameter.Init.ZERO);
+        }
     }
 
-    private void addOfExperts(Section section, String prefix, String name, Shape shape) {
-        if (spec.feedForward() == FeedForwardKind.RAW) {
-            section.add(VectorKind.MATMUL, prefix + name, shape, linear());
+    private void addOfExperts(Section section, LayerPart part, String prefix, String name, Shape shape) {
+        if (spec.feedForward().kind() == FeedForwardKind.RAW) {
+            section.add(part, prefix + name, shape, linear());
             return;
         }
-        for (int expert = 0; expert < spec.experts(); expert++) {
-            section.add(VectorKind.MATMUL, prefix + "experts." + expert + "." + name, shape, linear());
+        for (int expert = 0; expert < spec.feedForward().experts(); expert++) {
+            section.add(part, prefix + "experts." + expert + "." + name, shape, linear());
         }
     }
 
     /** Initial values of the original: score keeps deviation 1, phi 1 / sqrt(d), the scale 1. */
     private void addMixture(Section section, String prefix) {
         int d = spec.hiddenSize();
-        int experts = spec.experts();
-        int slots = spec.slotsPerExpert();
-        switch (spec.feedForward()) {
+        int experts = spec.feedForward().experts();
+        int slots = spec.feedForward().slotsPerExpert();
+        switch (spec.feedForward().kind()) {
             case RAW -> {}
             case SOFTMOE_V1 -> {
-                section.add(VectorKind.MATMUL, prefix + "gating.weight", Shape.of(experts, d), linear());
-                section.add(VectorKind.MATMUL, prefix + "gating.bias", Shape.of(experts), Parameter.Init.ZERO);
+                section.add(LayerPart.ROUTER, prefix + "gating.weight", Shape.of(experts, d), linear());
+                section.add(LayerPart.ROUTER_BIAS, prefix + "gating.bias", Shape.of(experts), Parameter.Init.ZERO);
             }
             case SOFTMOE_V2 ->
                 section.add(
-                        VectorKind.MATMUL,
+                        LayerPart.ROUTER,
                         prefix + "score",
                         Shape.of(d, (long) experts * slots),
                         new Parameter.Init(0, 1));
             case SOFTMOE_V3 -> {
                 section.add(
-                        VectorKind.FP32,
+                        LayerPart.PHI,
                         prefix + "phi",
                         Shape.of(d, experts, slots),
                         new Parameter.Init(0, 1 / StrictMath.sqrt(d)));
-                section.add(VectorKind.FP32, prefix + "scale", Shape.of(1), Parameter.Init.ONE);
+                section.add(LayerPart.PHI_SCALE, prefix + "scale", Shape.of(1), Parameter.Init.ONE);
             }
         }
     }
@@ -172,6 +202,7 @@ public final class ParameterTable {
 
         private final int section;
         private final Map<VectorKind, List<Entry>> entries = new EnumMap<>(VectorKind.class);
+        private final Map<LayerPart, List<Entry>> parts = new EnumMap<>(LayerPart.class);
 
         Section(int section) {
             this.section = section;
@@ -181,7 +212,19 @@ public final class ParameterTable {
             entries.computeIfAbsent(kind, k -> new ArrayList<>()).add(new Entry(name, shape, init));
         }
 
+        void add(LayerPart part, String name, Shape shape, Parameter.Init init) {
+            parts.computeIfAbsent(part, p -> new ArrayList<>()).add(new Entry(name, shape, init));
+        }
+
         void close() {
+            parts.forEach((part, ofPart) -> {
+                ofPart.forEach(entry -> add(part.kind(), entry.name, entry.shape, entry.init));
+                partLengths.put(
+                        part,
+                        ofPart.stream()
+                                .mapToLong(entry -> entry.shape.elements())
+                                .sum());
+            });
             for (Map.Entry<VectorKind, List<Entry>> kind : entries.entrySet()) {
                 int ordinal = vectors.size();
                 long offset = 0;

@@ -16,10 +16,13 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.KryoVocabulary;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.Judge;
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
@@ -100,6 +103,10 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 AnsweredPrompt.Scored.class,
                 Judge.Verdict.class,
                 StepNotice.Differs.class,
-                StepNotice.Computed.class);
+                StepNotice.Computed.class,
+                AttentionSpec.class,
+                AttentionSpec.Bias.class,
+                RopeSpec.class,
+                FeedForwardSpec.class);
     }
 }

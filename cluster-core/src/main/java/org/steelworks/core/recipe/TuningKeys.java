@@ -2,7 +2,6 @@ package org.steelworks.core.recipe;
 
 import java.util.List;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -23,12 +22,11 @@ final class TuningKeys {
 
     /** Mixtures over a whole sequence let an answer's tokens see those behind them, and neighbours in a row each other. */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
-        boolean mixes =
-                spec.feedForward() == FeedForwardKind.SOFTMOE_V2 || spec.feedForward() == FeedForwardKind.SOFTMOE_V3;
+        boolean mixes = spec.feedForward().mixesPositions();
         if (mixes && kind == RunKind.GRPO) {
             values.contradiction(
                     "kind",
-                    "the model's " + spec.feedForward().key()
+                    "the model's " + spec.feedForward().kind().key()
                             + " mixes all tokens of a call, so answers are not written by"
                             + " the model that is trained",
                     "Use sft or dpo, or a model with another FFN_type");
@@ -36,7 +34,7 @@ final class TuningKeys {
         if (mixes && "apart".equals(values.text("data.packing"))) {
             values.contradiction(
                     "data.packing",
-                    "the model's " + spec.feedForward().key()
+                    "the model's " + spec.feedForward().kind().key()
                             + " mixes all tokens of a row, so an example would see its neighbours",
                     "Use packing: none");
         }

@@ -1,112 +1,230 @@
 package org.steelworks.core.spec;
 
+import java.util.Objects;
+import java.util.OptionalInt;
+
 /**
- * The model's architecture: the keys of a Hugging Face {@code config.json} that change what is computed.
+ * The model's architecture: the keys of a Hugging Face {@code config.json} that change what is computed. Create one with
+ * {@link #builder}.
  *
+ * @param family the {@code model_type}; {@link #QWEN2} also for Steel-LLM's variants, which differ only in {@code feedForward}
  * @param vocabSize rows of the embedding and of the head
  * @param hiddenSize width of the residual stream
- * @param intermediateSize inner width before division by {@code mlpDivRatio}
- * @param mlpDivRatio divides {@code intermediateSize}, for every feed-forward kind
  * @param layers decoder layers
- * @param heads query heads; {@code hiddenSize} must be a multiple
- * @param kvHeads key and value heads; {@code heads} must be a multiple
- * @param maxPositions longest sequence
+ * @param maxPositionEmbeddings longest sequence that the configuration states; see {@link #maxPositions}
  * @param initializerRange standard deviation of linear and embedding weights at the start
  * @param rmsNormEps added to the mean square inside the root
- * @param ropeTheta base of the rotary frequencies
  * @param tied whether the head shares the embedding's weights
- * @param feedForward {@code FFN_type}
- * @param mlp {@code mlp_type}
- * @param experts number of experts; 1 where {@code feedForward} is raw
- * @param slotsPerExpert slots per expert of softmoe_v2 and v3; 1 otherwise
+ * @param attention the attention of every layer
+ * @param rope the rotary position embedding
+ * @param feedForward the feed-forward part of every layer
  * @param bosId begin-of-sequence id, -1 where absent
  * @param eosId end-of-sequence id, -1 where absent
  */
 public record ModelSpec(
+        String family,
         int vocabSize,
         int hiddenSize,
-        int intermediateSize,
-        int mlpDivRatio,
         int layers,
-        int heads,
-        int kvHeads,
-        int maxPositions,
+        int maxPositionEmbeddings,
         double initializerRange,
         double rmsNormEps,
-        double ropeTheta,
         boolean tied,
-        FeedForwardKind feedForward,
-        MlpKind mlp,
-        int experts,
-        int slotsPerExpert,
+        AttentionSpec attention,
+        RopeSpec rope,
+        FeedForwardSpec feedForward,
         int bosId,
         int eosId) {
+    /** The family of a model that names none. */
+    public static final String QWEN2 = "qwen2";
 
     public ModelSpec {
         positive("vocab_size", vocabSize);
         positive("hidden_size", hiddenSize);
-        positive("intermediate_size", intermediateSize);
-        positive("mlp_div_ratio", mlpDivRatio);
         positive("num_hidden_layers", layers);
-        positive("num_attention_heads", heads);
-        positive("num_key_value_heads", kvHeads);
-        positive("max_position_embeddings", maxPositions);
-        positive("n_experts", experts);
-        positive("slots_per_expert", slotsPerExpert);
-        if (hiddenSize % heads != 0) {
-            throw new IllegalArgumentException(
-                    "hidden_size " + hiddenSize + " must be a multiple of num_attention_heads " + heads);
-        }
-        if (hiddenSize / heads % 2 != 0) {
-            throw new IllegalArgumentException("head size " + hiddenSize / heads
-                    + " (hidden_size / num_attention_heads) must be even: rotary embedding turns pairs");
-        }
-        if (heads % kvHeads != 0) {
-            throw new IllegalArgumentException(
-                    "num_attention_heads " + heads + " must be a multiple of num_key_value_heads " + kvHeads);
-        }
-        if (intermediateSize / mlpDivRatio == 0) {
-            throw new IllegalArgumentException("intermediate_size " + intermediateSize + " divided by mlp_div_ratio "
-                    + mlpDivRatio + " leaves no inner width");
-        }
+        positive("max_position_embeddings", maxPositionEmbeddings);
     }
 
-    private static void positive(String key, int value) {
+    static void positive(String key, int value) {
         if (value <= 0) {
             throw new IllegalArgumentException(key + " is " + value + ", must be at least 1");
         }
     }
 
-    /** The same model with so many layers and so large a vocabulary. */
+    /** Starts an untied Qwen2 model. The sizes, the heads and the feed-forward part have no default. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** A builder that starts with this model. Its head size stays as it is when the width changes. */
+    public Builder toBuilder() {
+        return builder()
+                .family(family)
+                .vocabSize(vocabSize)
+                .hiddenSize(hiddenSize)
+                .layers(layers)
+                .maxPositions(maxPositionEmbeddings)
+                .initializerRange(initializerRange)
+                .rmsNormEps(rmsNormEps)
+                .tied(tied)
+                .heads(attention.heads(), attention.kvHeads())
+                .headSize(attention.headSize())
+                .attentionBias(attention.bias())
+                .qkNorm(attention.qkNorm())
+                .window(attention.window())
+                .rope(rope)
+                .feedForward(feedForward)
+                .tokenIds(bosId, eosId);
+    }
+
+    /** The same model with this many layers and this vocabulary size. */
     public ModelSpec withSize(int layers, int vocabSize) {
-        return new ModelSpec(
-                vocabSize,
-                hiddenSize,
-                intermediateSize,
-                mlpDivRatio,
-                layers,
-                heads,
-                kvHeads,
-                maxPositions,
-                initializerRange,
-                rmsNormEps,
-                ropeTheta,
-                tied,
-                feedForward,
-                mlp,
-                experts,
-                slotsPerExpert,
-                bosId,
-                eosId);
+        return toBuilder().layers(layers).vocabSize(vocabSize).build();
     }
 
-    /** Width of one attention head. */
-    public int headSize() {
-        return hiddenSize / heads;
+    /** Longest sequence that is computed. A sliding window has no effect up to its own length, and is not computed beyond. */
+    public int maxPositions() {
+        return attention.window() == 0 ? maxPositionEmbeddings : Math.min(maxPositionEmbeddings, attention.window());
     }
 
-    /** Inner width of one expert. */
-    public int innerSize() {
-        return intermediateSize / mlpDivRatio;
+    /** Whether all heads together have another width than the model. */
+    public boolean hasOwnHeadSize() {
+        return attention.queryWidth() != hiddenSize;
+    }
+
+    /** Collects the values of a {@link ModelSpec}; {@link #build} checks them. */
+    public static final class Builder {
+        private String family = QWEN2;
+        private int vocabSize;
+        private int hiddenSize;
+        private int layers;
+        private int maxPositions;
+        private double initializerRange = 0.02;
+        private double rmsNormEps = 1e-6;
+        private boolean tied;
+        private int heads;
+        private int kvHeads;
+        private OptionalInt headSize = OptionalInt.empty();
+        private AttentionSpec.Bias attentionBias = AttentionSpec.Bias.QKV;
+        private boolean qkNorm;
+        private int window;
+        private RopeSpec rope = RopeSpec.unscaled(10_000);
+        private FeedForwardSpec feedForward;
+        private int bosId = -1;
+        private int eosId = -1;
+
+        private Builder() {}
+
+        public Builder family(String family) {
+            this.family = family;
+            return this;
+        }
+
+        public Builder vocabSize(int vocabSize) {
+            this.vocabSize = vocabSize;
+            return this;
+        }
+
+        public Builder hiddenSize(int hiddenSize) {
+            this.hiddenSize = hiddenSize;
+            return this;
+        }
+
+        public Builder layers(int layers) {
+            this.layers = layers;
+            return this;
+        }
+
+        public Builder maxPositions(int maxPositions) {
+            this.maxPositions = maxPositions;
+            return this;
+        }
+
+        public Builder initializerRange(double initializerRange) {
+            this.initializerRange = initializerRange;
+            return this;
+        }
+
+        public Builder rmsNormEps(double rmsNormEps) {
+            this.rmsNormEps = rmsNormEps;
+            return this;
+        }
+
+        public Builder tied(boolean tied) {
+            this.tied = tied;
+            return this;
+        }
+
+        public Builder attentionBias(AttentionSpec.Bias attentionBias) {
+            this.attentionBias = attentionBias;
+            return this;
+        }
+
+        public Builder qkNorm(boolean qkNorm) {
+            this.qkNorm = qkNorm;
+            return this;
+        }
+
+        public Builder window(int window) {
+            this.window = window;
+            return this;
+        }
+
+        public Builder rope(RopeSpec rope) {
+            this.rope = rope;
+            return this;
+        }
+
+        public Builder feedForward(FeedForwardSpec feedForward) {
+            this.feedForward = feedForward;
+            return this;
+        }
+
+        public Builder heads(int heads, int kvHeads) {
+            this.heads = heads;
+            this.kvHeads = kvHeads;
+            return this;
+        }
+
+        /** Without this call the heads divide the width among them. */
+        public Builder headSize(int headSize) {
+            this.headSize = OptionalInt.of(headSize);
+            return this;
+        }
+
+        public Builder tokenIds(int bosId, int eosId) {
+            this.bosId = bosId;
+            this.eosId = eosId;
+            return this;
+        }
+
+        /** Throws {@link IllegalArgumentException} with the {@code config.json} key of a value that is not valid. */
+        public ModelSpec build() {
+            return new ModelSpec(
+                    family,
+                    vocabSize,
+                    hiddenSize,
+                    layers,
+                    maxPositions,
+                    initializerRange,
+                    rmsNormEps,
+                    tied,
+                    new AttentionSpec(
+                            heads, kvHeads, headSize.orElseGet(this::widthPerHead), attentionBias, qkNorm, window),
+                    rope,
+                    Objects.requireNonNull(feedForward, "feedForward"),
+                    bosId,
+                    eosId);
+        }
+
+        private int widthPerHead() {
+            positive("hidden_size", hiddenSize);
+            positive("num_attention_heads", heads);
+            if (hiddenSize % heads != 0) {
+                throw new IllegalArgumentException(
+                        "hidden_size " + hiddenSize + " must be a multiple of num_attention_heads " + heads);
+            }
+            return hiddenSize / heads;
+        }
     }
 }

@@ -70,26 +70,50 @@ public final class SpecDigest {
         ObjectNode out = JSON.objectNode();
         out.put("vocab_size", m.vocabSize());
         out.put("hidden_size", m.hiddenSize());
-        out.put("intermediate_size", m.intermediateSize());
-        out.put("mlp_div_ratio", m.mlpDivRatio());
+        out.put("intermediate_size", m.feedForward().intermediateSize());
+        out.put("mlp_div_ratio", m.feedForward().divRatio());
         out.put("num_hidden_layers", m.layers());
-        out.put("num_attention_heads", m.heads());
-        out.put("num_key_value_heads", m.kvHeads());
-        out.put("max_position_embeddings", m.maxPositions());
+        out.put("num_attention_heads", m.attention().heads());
+        out.put("num_key_value_heads", m.attention().kvHeads());
+        out.put("max_position_embeddings", m.maxPositionEmbeddings());
         out.put("initializer_range", exact(m.initializerRange()));
         out.put("rms_norm_eps", exact(m.rmsNormEps()));
-        out.put("rope_theta", exact(m.ropeTheta()));
+        out.put("rope_theta", exact(m.rope().theta()));
         out.put("tie_word_embeddings", m.tied());
-        out.put("FFN_type", m.feedForward().key());
-        out.put("mlp_type", m.mlp().key());
-        out.put("n_experts", m.experts());
-        out.put("slots_per_expert", m.slotsPerExpert());
+        out.put("FFN_type", m.feedForward().kind().key());
+        out.put("mlp_type", m.feedForward().mlp().key());
+        out.put("n_experts", m.feedForward().experts());
+        out.put("slots_per_expert", m.feedForward().slotsPerExpert());
         out.put("bos_token_id", m.bosId());
         out.put("eos_token_id", m.eosId());
+        addDifferencesFromQwen2(m, out);
         if (source.init() != null) {
             out.put("init", content("model.init", source.init(), contents));
         }
         return out;
+    }
+
+    /** These keys are absent for Qwen2 and Steel-LLM's variants, so that their stored runs keep their digest. */
+    private static void addDifferencesFromQwen2(ModelSpec m, ObjectNode out) {
+        AttentionSpec attention = m.attention();
+        if (!m.family().equals(ModelSpec.QWEN2)) {
+            out.put("model_type", m.family());
+        }
+        if (m.hasOwnHeadSize()) {
+            out.put("head_dim", attention.headSize());
+        }
+        if (attention.bias() != AttentionSpec.Bias.QKV) {
+            out.put("attention_bias", attention.bias().key());
+        }
+        if (attention.qkNorm()) {
+            out.put("qk_norm", true);
+        }
+        if (attention.window() != 0) {
+            out.put("sliding_window", attention.window());
+        }
+        if (m.feedForward().bias()) {
+            out.put("mlp_bias", true);
+        }
     }
 
     private static ObjectNode data(DataSpec data, Map<String, String> contents) {

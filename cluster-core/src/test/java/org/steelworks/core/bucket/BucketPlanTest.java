@@ -5,32 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 
 class BucketPlanTest {
     /** As wide as Llama 3's 70 B. */
     private static ParameterTable model(int layers) {
-        return ParameterTable.of(new ModelSpec(
-                128_256,
-                8192,
-                28_672,
-                1,
-                layers,
-                64,
-                8,
-                8192,
-                0.02,
-                1e-5,
-                5e5,
-                false,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                -1,
-                -1));
+        return ParameterTable.of(ModelSpec.builder()
+                .vocabSize(128_256)
+                .hiddenSize(8192)
+                .layers(layers)
+                .maxPositions(8192)
+                .heads(64, 8)
+                .feedForward(FeedForwardSpec.swiGlu(28_672))
+                .rmsNormEps(1e-5)
+                .rope(RopeSpec.unscaled(5e5))
+                .build());
     }
 
     @Test

@@ -28,14 +28,12 @@ import org.steelworks.core.job.JobAnswer.Accepted;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobAnswer.Refused;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.TestModels;
 
 class JobSchedulerActorTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final JobId FIRST = new JobId("pretrain-0001");
 

@@ -6,9 +6,7 @@ import java.nio.file.Path;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
-import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.TestModels;
 
 /** Recipes of tests; their model is the same whatever its file says. */
 final class Recipes {
@@ -22,8 +20,8 @@ final class Recipes {
             cluster: {workers: {min: 2, max: 4}}
             """;
 
-    private static final RecipeReader READER = new RecipeReader(path -> new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1));
+    private static final RecipeReader READER =
+            new RecipeReader(path -> TestModels.small().build());
 
     private Recipes() {}
 

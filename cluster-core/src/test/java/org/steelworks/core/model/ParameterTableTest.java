@@ -6,32 +6,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.tensor.Shape;
 
 class ParameterTableTest {
     private static ModelSpec steel(FeedForwardKind feedForward, MlpKind mlp, boolean tied) {
         int experts = feedForward == FeedForwardKind.RAW ? 1 : 6;
-        return new ModelSpec(
-                151_936,
-                1792,
-                1792,
-                4,
-                18,
-                32,
-                32,
-                32_768,
-                0.02,
-                1e-6,
-                1e6,
-                tied,
-                feedForward,
-                mlp,
-                experts,
-                1,
-                -1,
-                -1);
+        return ModelSpec.builder()
+                .vocabSize(151_936)
+                .hiddenSize(1792)
+                .layers(18)
+                .maxPositions(32_768)
+                .heads(32, 32)
+                .feedForward(FeedForwardSpec.steel(feedForward, mlp, 1792, 4, experts, 1))
+                .rope(RopeSpec.unscaled(1e6))
+                .tied(tied)
+                .build();
     }
 
     /** Counts of the original's modules at the published size. */

@@ -8,8 +8,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 
 class ModelConfigReaderTest {
     private static final String RELEASED =
@@ -29,25 +31,16 @@ class ModelConfigReaderTest {
         ModelSpec spec = ModelConfigReader.read(RELEASED, "config.json");
 
         assertThat(spec)
-                .isEqualTo(new ModelSpec(
-                        151936,
-                        1792,
-                        1792,
-                        4,
-                        18,
-                        32,
-                        32,
-                        32768,
-                        0.02,
-                        1e-6,
-                        1e6,
-                        false,
-                        FeedForwardKind.SOFTMOE_V3,
-                        MlpKind.SENET,
-                        6,
-                        1,
-                        151643,
-                        151645));
+                .isEqualTo(ModelSpec.builder()
+                        .vocabSize(151936)
+                        .hiddenSize(1792)
+                        .layers(18)
+                        .maxPositions(32768)
+                        .heads(32, 32)
+                        .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 1792, 4, 6, 1))
+                        .rope(RopeSpec.unscaled(1e6))
+                        .tokenIds(151643, 151645)
+                        .build());
         assertThat(ModelConfigReader.read(ModelConfigReader.write(spec).toString(), "again"))
                 .isEqualTo(spec);
     }
@@ -58,25 +51,14 @@ class ModelConfigReaderTest {
                 "{\"FFN_type\":\"raw\",\"mlp_type\":\"raw\",\"mlp_div_ratio\":1,\"num_key_value_heads\":null}", "c");
 
         assertThat(spec)
-                .isEqualTo(new ModelSpec(
-                        151936,
-                        4096,
-                        22016,
-                        1,
-                        32,
-                        32,
-                        32,
-                        32768,
-                        0.02,
-                        1e-6,
-                        10000,
-                        false,
-                        FeedForwardKind.RAW,
-                        MlpKind.RAW,
-                        1,
-                        1,
-                        -1,
-                        -1));
+                .isEqualTo(ModelSpec.builder()
+                        .vocabSize(151936)
+                        .hiddenSize(4096)
+                        .layers(32)
+                        .maxPositions(32768)
+                        .heads(32, 32)
+                        .feedForward(FeedForwardSpec.swiGlu(22016))
+                        .build());
     }
 
     @Test
@@ -84,9 +66,9 @@ class ModelConfigReaderTest {
         ModelSpec spec = ModelConfigReader.read(
                 "{\"model_type\":\"qwen2\",\"architectures\":[\"Qwen2ForCausalLM\"],\"intermediate_size\":8960}", "c");
 
-        assertThat(spec.feedForward()).isEqualTo(FeedForwardKind.RAW);
-        assertThat(spec.mlp()).isEqualTo(MlpKind.RAW);
-        assertThat(spec.innerSize()).isEqualTo(8960);
+        assertThat(spec.feedForward().kind()).isEqualTo(FeedForwardKind.RAW);
+        assertThat(spec.feedForward().mlp()).isEqualTo(MlpKind.RAW);
+        assertThat(spec.feedForward().innerSize()).isEqualTo(8960);
     }
 
     @ParameterizedTest
@@ -135,7 +117,7 @@ class ModelConfigReaderTest {
 
         ModelSpec spec = ModelConfigReader.read(text, "config.json");
 
-        assertThat(spec.ropeTheta()).isEqualTo(500_000);
+        assertThat(spec.rope().theta()).isEqualTo(500_000);
         assertThat(ModelConfigReader.write(spec).path("rope_theta").asDouble()).isEqualTo(500_000);
     }
 
@@ -165,7 +147,8 @@ class ModelConfigReaderTest {
     void shouldRequireSlotsOfSoftmoeV2Only() {
         String without = RELEASED.replace(", \"slots_per_expert\": 1", "");
 
-        assertThat(ModelConfigReader.read(without, "c").slotsPerExpert()).isEqualTo(1);
+        assertThat(ModelConfigReader.read(without, "c").feedForward().slotsPerExpert())
+                .isEqualTo(1);
         assertThatThrownBy(() -> ModelConfigReader.read(without.replace("softmoe_v3", "softmoe_v2"), "c"))
                 .hasMessageContaining("slots_per_expert");
     }

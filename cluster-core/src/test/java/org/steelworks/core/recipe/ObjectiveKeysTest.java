@@ -10,14 +10,15 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.testkit.TestModels;
 
 class ObjectiveKeysTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 1024, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().maxPositions(1024).build();
 
     @TempDir
     private Path folder;
@@ -53,25 +54,10 @@ class ObjectiveKeysTest {
 
     @Test
     void shouldRefuseModelsThatMixTheTokensOfACall() throws Exception {
-        ModelSpec mixing = new ModelSpec(
-                512,
-                64,
-                64,
-                4,
-                2,
-                4,
-                4,
-                1024,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                FeedForwardKind.SOFTMOE_V3,
-                MlpKind.RAW,
-                2,
-                1,
-                -1,
-                -1);
+        ModelSpec mixing = TestModels.small()
+                .maxPositions(1024)
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, 64, 4, 2, 1))
+                .build();
         Files.createDirectories(folder.resolve("start"));
         RecipeReader reader = new RecipeReader(path -> mixing);
         String recipe =

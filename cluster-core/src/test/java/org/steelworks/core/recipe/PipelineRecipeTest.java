@@ -12,14 +12,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.testkit.TestModels;
 
 class PipelineRecipeTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 100, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().maxPositions(100).build();
 
     private static final String STAGES =
             """

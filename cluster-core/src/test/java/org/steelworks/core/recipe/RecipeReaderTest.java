@@ -22,16 +22,18 @@ import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.spec.VerificationSpec;
+import org.steelworks.core.testkit.TestModels;
 
 class RecipeReaderTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
 
     private static final String MINIMAL =
             """
@@ -217,25 +219,16 @@ class RecipeReaderTest {
     @Test
     void shouldReadTheOriginalsRecipeOfTheContract() throws IOException {
         Files.writeString(folder.resolve("configs/steel-1b.json"), "{}");
-        ModelSpec large = new ModelSpec(
-                151936,
-                1792,
-                1792,
-                4,
-                18,
-                32,
-                32,
-                32768,
-                0.02,
-                1e-6,
-                1e6,
-                false,
-                FeedForwardKind.SOFTMOE_V3,
-                MlpKind.SENET,
-                6,
-                1,
-                151643,
-                151645);
+        ModelSpec large = ModelSpec.builder()
+                .vocabSize(151936)
+                .hiddenSize(1792)
+                .layers(18)
+                .maxPositions(32768)
+                .heads(32, 32)
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 1792, 4, 6, 1))
+                .rope(RopeSpec.unscaled(1e6))
+                .tokenIds(151643, 151645)
+                .build();
         String text =
                 """
                 kind: pretrain                       # what it does

@@ -8,19 +8,17 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.SeedExtension;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.core.testkit.WrongInputs;
 
 /** A recipe with any fault is refused as one. */
 @ExtendWith(SeedExtension.class)
 class WrongRecipeTest implements Fuzzed {
     private static final long MOST_MEMORY = 64L << 20;
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final List<String> RECIPES = List.of(
             """
             # a run that trains

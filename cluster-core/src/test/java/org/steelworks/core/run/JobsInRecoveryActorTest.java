@@ -37,11 +37,10 @@ import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
+import org.steelworks.core.testkit.TestModels;
 
 /**
  * Jobs that are stopped, resumed and deleted while workers die, coordinators crash and the scheduler starts again, in random
@@ -55,8 +54,7 @@ class JobsInRecoveryActorTest {
     private static final int CHANGES = 25;
     private static final int LAST = 60;
     private static final Duration DEADLINE = Duration.ofSeconds(60);
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("library", "2.7.1", "threads", "1"));
     private static final String RECIPE =
             """

@@ -41,15 +41,13 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.TestModels;
 
 class RunCoordinatorActorTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("library", "2.7.1", "threads", "1"));
     private static final long LAST = 9;

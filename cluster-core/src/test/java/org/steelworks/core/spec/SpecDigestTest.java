@@ -6,27 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.TestModels;
 
 class SpecDigestTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512,
-            64,
-            64,
-            4,
-            2,
-            4,
-            4,
-            128,
-            0.02,
-            1e-6,
-            10_000,
-            false,
-            FeedForwardKind.SOFTMOE_V3,
-            MlpKind.SENET,
-            6,
-            1,
-            -1,
-            7);
+    private static final ModelSpec MODEL = TestModels.small()
+            .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 64, 4, 6, 1))
+            .tokenIds(-1, 7)
+            .build();
 
     private static RunSpec run(String folder, long steps, long seed, ClusterSpec cluster, int keep) {
         return new RunSpec(

@@ -7,8 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
@@ -17,8 +16,14 @@ import org.steelworks.gpu.generate.WritingListener;
 
 @Timeout(60)
 class SharedGeneratorTest {
-    private static final ModelSpec SPEC = new ModelSpec(
-            64, 16, 16, 1, 1, 2, 2, 32, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec SPEC = ModelSpec.builder()
+            .vocabSize(64)
+            .hiddenSize(16)
+            .layers(1)
+            .maxPositions(32)
+            .heads(2, 2)
+            .feedForward(FeedForwardSpec.swiGlu(16))
+            .build();
 
     private static final Generator.Request REQUEST = new Generator.Request(4, Sampling.GREEDY, Set.of());
 

@@ -29,6 +29,7 @@ public final class KernelLibrary implements AutoCloseable {
             "feed_forward.ts",
             "head.ts",
             "layer.ts",
+            "layout.ts",
             "memory.ts",
             "objective.ts");
 

@@ -18,14 +18,21 @@ public final class AttentionCache implements AutoCloseable {
         this.keys = new DeviceTensor[spec.layers()];
         this.values = new DeviceTensor[spec.layers()];
         for (int layer = 0; layer < spec.layers(); layer++) {
-            keys[layer] = scope.own(memory.unset(1, spec.kvHeads(), capacity, spec.headSize()));
-            values[layer] = scope.own(memory.unset(1, spec.kvHeads(), capacity, spec.headSize()));
+            keys[layer] = scope.own(memory.unset(
+                    1, spec.attention().kvHeads(), capacity, spec.attention().headSize()));
+            values[layer] = scope.own(memory.unset(
+                    1, spec.attention().kvHeads(), capacity, spec.attention().headSize()));
         }
     }
 
     /** Bytes of a cache for so many positions. */
     public static long bytes(ModelSpec spec, int capacity) {
-        return 2L * spec.layers() * spec.kvHeads() * capacity * spec.headSize() * Float.BYTES;
+        return 2L
+                * spec.layers()
+                * spec.attention().kvHeads()
+                * capacity
+                * spec.attention().headSize()
+                * Float.BYTES;
     }
 
     /** Positions that it has room for. */

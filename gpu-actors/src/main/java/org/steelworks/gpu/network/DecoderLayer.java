@@ -109,8 +109,9 @@ final class DecoderLayer {
 
     /** Whether the feed-forward part of a model has kernels of its own, forward and backward. */
     static boolean dense(ModelSpec spec) {
-        return spec.mlp() == MlpKind.RAW
-                && (spec.feedForward() == FeedForwardKind.RAW || spec.feedForward() == FeedForwardKind.SOFTMOE_V1);
+        return spec.feedForward().mlp() == MlpKind.RAW
+                && (spec.feedForward().kind() == FeedForwardKind.RAW
+                        || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1);
     }
 
     /** Output without anything kept; the caller owns it. */

@@ -1,8 +1,6 @@
 package org.steelworks.gpu.network;
 
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
@@ -33,16 +31,8 @@ final class Network implements AutoCloseable {
         this.spec = table.spec();
         this.library = library;
         this.memory = library.memory();
-        this.dims = constants.own(memory.integers(
-                spec.hiddenSize(),
-                spec.heads(),
-                spec.kvHeads(),
-                spec.innerSize(),
-                spec.experts(),
-                spec.slotsPerExpert(),
-                mixture(spec.feedForward()),
-                spec.mlp() == MlpKind.SENET ? 1 : 0,
-                DeviceFacts.multipliesBfloat16(memory.placement()) ? 0 : 1));
+        this.dims = constants.own(
+                memory.integers(KernelLayout.dims(table, !DeviceFacts.multipliesBfloat16(memory.placement()))));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         Narrowing narrowing = new Narrowing(library, precision);
         this.rotary = new RotaryTable(library, spec);
@@ -51,16 +41,6 @@ final class Network implements AutoCloseable {
                 library, narrowing, spec, dims, eps, constants.own(memory.integers(narrowing.mixed() ? 1 : 0)));
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
-    }
-
-    /** How the kernels number the mixtures. */
-    private static int mixture(FeedForwardKind kind) {
-        return switch (kind) {
-            case RAW -> 0;
-            case SOFTMOE_V1 -> 1;
-            case SOFTMOE_V2 -> 2;
-            case SOFTMOE_V3 -> 3;
-        };
     }
 
     DeviceVectors bind(FlatVectors vectors) {
@@ -109,7 +89,7 @@ final class Network implements AutoCloseable {
 
     /** Whether a position's output depends on later ones of the same pass. */
     boolean mixesPositions() {
-        return spec.feedForward() == FeedForwardKind.SOFTMOE_V2 || spec.feedForward() == FeedForwardKind.SOFTMOE_V3;
+        return spec.feedForward().mixesPositions();
     }
 
     DeviceTensor embed(DeviceTensor ids, DeviceVectors weights, TensorScope scope) {

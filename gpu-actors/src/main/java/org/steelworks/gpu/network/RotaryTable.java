@@ -26,8 +26,8 @@ final class RotaryTable {
 
     RotaryTable(KernelLibrary library, ModelSpec spec) {
         this.library = library;
-        this.headSize = spec.headSize();
-        this.theta = spec.ropeTheta();
+        this.headSize = spec.attention().headSize();
+        this.theta = spec.rope().theta();
         this.maxPositions = spec.maxPositions();
     }
 

@@ -41,7 +41,7 @@ final class ActivationPlan {
         this.widened = mixed && widened;
         this.product = mixed ? BF16 : FP32;
         this.d = spec.hiddenSize();
-        this.w = (long) spec.experts() * spec.innerSize();
+        this.w = (long) spec.feedForward().experts() * spec.feedForward().innerSize();
     }
 
     /** The largest sum of all. */
@@ -55,35 +55,40 @@ final class ActivationPlan {
 
     /** Input, h1, qkv, attended values, log-sum-exp, two norms, and the feed-forward part. */
     private long keptByLayer() {
-        long kv = (long) spec.kvHeads() * spec.headSize();
-        long attention = FP32 * (2 * d + spec.heads() + 2) + product * (d + 2 * kv + d);
-        long plain = spec.mlp() == MlpKind.RAW ? 0 : 1;
+        long kv = (long) spec.attention().kvHeads() * spec.attention().headSize();
+        long attention = FP32 * (2 * d + spec.attention().heads() + 2) + product * (d + 2 * kv + d);
+        long plain = spec.feedForward().mlp() == MlpKind.RAW ? 0 : 1;
         boolean dense = plain == 0
-                && (spec.feedForward() == FeedForwardKind.RAW || spec.feedForward() == FeedForwardKind.SOFTMOE_V1);
+                && (spec.feedForward().kind() == FeedForwardKind.RAW
+                        || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1);
         return dense
-                ? tokens * (attention + product * 2L * w + FP32 * (long) spec.experts())
+                ? tokens
+                        * (attention
+                                + product * 2L * w
+                                + FP32 * (long) spec.feedForward().experts())
                 : tokens * (attention + FP32 * d + product * d) + graph();
     }
 
     /** What autograd keeps of a mixture: the operands of its products and the results that its functions need. */
     private long graph() {
         long narrowed = product == FP32 ? 0 : product * d * tokens;
-        boolean senet = spec.mlp() == MlpKind.SENET;
+        boolean senet = spec.feedForward().mlp() == MlpKind.SENET;
         return narrowed
-                + switch (spec.feedForward()) {
+                + switch (spec.feedForward().kind()) {
                     // both halves, silu, their product; of each expert the gate's input and silu, the result and,
                     // mixed, all of it
                     case RAW -> tokens * product * (4 * w + 4 * d);
-                    case SOFTMOE_V1 -> tokens * product * (4 * w + 4 * d * spec.experts());
+                    case SOFTMOE_V1 ->
+                        tokens * product * (4 * w + 4 * d * spec.feedForward().experts());
                     case SOFTMOE_V2, SOFTMOE_V3 -> slots(senet);
                 };
     }
 
     /** Logits and their two distributions in fp32 and narrowed, and the experts on their slots. */
     private long slots(boolean senet) {
-        long q = (long) spec.experts() * spec.slotsPerExpert();
-        long perSlot = 4L * spec.innerSize() + (senet ? 4 : 1) * d + 3 * d;
-        long unit = spec.feedForward() == FeedForwardKind.SOFTMOE_V3 ? FP32 * d * tokens : 0;
+        long q = (long) spec.feedForward().experts() * spec.feedForward().slotsPerExpert();
+        long perSlot = 4L * spec.feedForward().innerSize() + (senet ? 4 : 1) * d + 3 * d;
+        long unit = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3 ? FP32 * d * tokens : 0;
         return tokens * q * (3L * FP32) + shape.rows() * q * perSlot * product + unit;
     }
 
@@ -93,11 +98,11 @@ final class ActivationPlan {
      * width. Autograd lets go of what it has used.
      */
     private long layerBackward() {
-        long gates = spec.feedForward() == FeedForwardKind.SOFTMOE_V1 ? 2 * w : 0;
-        long slotted =
-                spec.feedForward() == FeedForwardKind.SOFTMOE_V2 || spec.feedForward() == FeedForwardKind.SOFTMOE_V3
-                        ? 0
-                        : 6 * w + gates;
+        long gates = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1 ? 2 * w : 0;
+        long slotted = spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V2
+                        || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3
+                ? 0
+                : 6 * w + gates;
         return tokens * Math.max(FP32 * 3 * d + product * (slotted + 3 * d), FP32 * 4 * d + product * 8L * d)
                 + copies(3 * d * w);
     }

@@ -54,7 +54,10 @@ record PassShape(int rows, int length, boolean entropies, boolean compares, int 
 
     /** Bytes of the keys and values of a prompt's answers while they are written, and of their logits. */
     long answers(ModelSpec model) {
-        long position = 2L * model.layers() * model.kvHeads() * model.headSize();
+        long position = 2L
+                * model.layers()
+                * model.attention().kvHeads()
+                * model.attention().headSize();
         return written == 0 ? 0 : rows * (position * length + model.vocabSize()) * FP32;
     }
 }

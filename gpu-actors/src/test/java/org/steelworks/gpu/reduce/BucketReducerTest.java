@@ -18,15 +18,21 @@ import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.BufferSource;
 
 class BucketReducerTest {
     /** Its embedding has more elements than a bucket. */
-    private final ParameterTable table = ParameterTable.of(new ModelSpec(
-            9_000, 128, 24, 1, 1, 4, 2, 64, 0.02, 1e-6, 10_000, true, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1));
+    private final ParameterTable table = ParameterTable.of(ModelSpec.builder()
+            .vocabSize(9_000)
+            .hiddenSize(128)
+            .layers(1)
+            .maxPositions(64)
+            .heads(4, 2)
+            .feedForward(FeedForwardSpec.swiGlu(24))
+            .tied(true)
+            .build());
 
     private final BucketPlan buckets = BucketPlan.of(table);
 

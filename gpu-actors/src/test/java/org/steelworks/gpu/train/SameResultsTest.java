@@ -2,29 +2,42 @@ package org.steelworks.gpu.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelSource;
+import org.steelworks.gpu.network.AttentionCache;
+import org.steelworks.gpu.network.DeviceVectors;
 import org.steelworks.gpu.network.FingerprintItems;
+import org.steelworks.gpu.network.GradientTarget;
+import org.steelworks.gpu.network.MicroBatch;
+import org.steelworks.gpu.network.SectionListener;
+import org.steelworks.gpu.network.SteelDecoder;
 import org.steelworks.gpu.network.TrainingKernels;
+import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /** The table of kernel results is true: a run has the bits that the text gives which its fingerprint names, here and now. */
 class SameResultsTest {
-    private static final String RELEASED = "7c032161e1483bc08b818b1d02abe675ae94141606da0d58997e0077c948efb6";
-
     private static final List<String> VARIANTS = List.of(
             "raw_raw",
             "raw_raw_gqa2",
@@ -52,10 +65,68 @@ class SameResultsTest {
             String results = results(library, setup);
             assertThat(results)
                     .as("runs of the first release go on as they are")
-                    .isEqualTo(RELEASED);
+                    .isEqualTo(KeptKernels.FIRST);
             assertThat(train(KeptKernels.all().get(results), setup)).isEqualTo(bits);
             assertThat(train(named(setup), setup)).isEqualTo(bits);
         });
+    }
+
+    /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
+    @Test
+    void shouldFineTuneWithTheBitsOfTheKeptText() {
+        OnDevice.run(library -> {
+            try (KernelLibrary kept =
+                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(KeptKernels.FINE_TUNING))) {
+                for (String variant : VARIANTS) {
+                    for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
+                        ParameterTable table = ParameterTable.of(
+                                ApartDeviceTest.setup(variant, precision).model());
+                        assertThat(fineTune(library, table, precision))
+                                .as("%s %s", variant, precision)
+                                .isEqualTo(fineTune(kept, table, precision));
+                    }
+                }
+            }
+        });
+    }
+
+    private static List<ByteBuffer> fineTune(
+            KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
+        int[] tokens = IntStream.range(0, 32)
+                .map(i -> i % 11 == 0 ? MarkedToken.beginning(MarkedToken.read(i)) : MarkedToken.learnt(7 * i))
+                .toArray();
+        TokenObjective objective = new TokenObjective() {
+            @Override
+            public Weighed weigh(Seen seen) {
+                return new Weighed(0, 1, seen.logProbs(), seen.entropies(), new double[0]);
+            }
+
+            @Override
+            public boolean wantsEntropy() {
+                return true;
+            }
+        };
+        FlatVectors gradient = FlatVectors.zeros(table);
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 2L * table.spec().vocabSize());
+        try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
+                DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 3));
+                DeviceVectors sums = decoder.mirror(gradient);
+                AttentionCache one = decoder.cache(8);
+                AttentionCache other = decoder.cache(8)) {
+            decoder.forwardBackward(
+                    MicroBatch.ofRows(tokens, 2),
+                    weights,
+                    objective,
+                    new GradientTarget(sums, false, 1),
+                    0,
+                    SectionListener.NONE,
+                    () -> false);
+            decoder.read(new int[] {5, 9, 2}, weights, one, () -> false).close();
+            decoder.copy(one, other, 2);
+            decoder.read(new int[] {4, 8}, weights, other, () -> false).close();
+            decoder.step(new int[] {1, 3}, weights, List.of(one, other), 2, logits, () -> false);
+        }
+        return Stream.concat(gradient.buffers().stream(), Stream.of(logits)).toList();
     }
 
     private static KernelSource named(RunSetup setup) {

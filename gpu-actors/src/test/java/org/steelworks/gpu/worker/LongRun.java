@@ -11,6 +11,7 @@ import java.util.List;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -90,25 +91,14 @@ final class LongRun {
     }
 
     private static RunSetup setup(int steps) {
-        ModelSpec model = new ModelSpec(
-                61,
-                16,
-                24,
-                1,
-                1,
-                2,
-                2,
-                64,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                FeedForwardKind.SOFTMOE_V3,
-                MlpKind.SENET,
-                3,
-                1,
-                -1,
-                -1);
+        ModelSpec model = ModelSpec.builder()
+                .vocabSize(61)
+                .hiddenSize(16)
+                .layers(1)
+                .maxPositions(64)
+                .heads(2, 2)
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 3, 1))
+                .build();
         TrainSpec train = new TrainSpec(
                 steps,
                 2,

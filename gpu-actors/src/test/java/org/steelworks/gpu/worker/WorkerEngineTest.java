@@ -15,6 +15,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -133,25 +134,20 @@ class WorkerEngineTest {
             TrainSpec.Precision precision,
             TrainSpec.Loss.Normalize normalize) {
         boolean raw = feedForward == FeedForwardKind.RAW;
-        ModelSpec model = new ModelSpec(
-                61,
-                16,
-                24,
-                raw ? 1 : 2,
-                2,
-                4,
-                2,
-                64,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                feedForward,
-                mlp,
-                raw ? 1 : 3,
-                feedForward == FeedForwardKind.SOFTMOE_V3 ? 2 : 1,
-                -1,
-                -1);
+        ModelSpec model = ModelSpec.builder()
+                .vocabSize(61)
+                .hiddenSize(16)
+                .layers(2)
+                .maxPositions(64)
+                .heads(4, 2)
+                .feedForward(FeedForwardSpec.steel(
+                        feedForward,
+                        mlp,
+                        24,
+                        raw ? 1 : 2,
+                        raw ? 1 : 3,
+                        feedForward == FeedForwardKind.SOFTMOE_V3 ? 2 : 1))
+                .build();
         TrainSpec train = new TrainSpec(
                 STEPS,
                 10,

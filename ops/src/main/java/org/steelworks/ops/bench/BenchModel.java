@@ -3,8 +3,10 @@ package org.steelworks.ops.bench;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 
 /**
  * The model and the step that are measured; the defaults are 50 million parameters of the seed's architecture.
@@ -37,25 +39,15 @@ public record BenchModel(
     /** The architecture for sequences up to a length. */
     ModelSpec spec(int positions) {
         boolean raw = feedForward == FeedForwardKind.RAW;
-        return new ModelSpec(
-                vocabulary,
-                hidden,
-                intermediate,
-                div,
-                layers,
-                heads,
-                heads,
-                positions,
-                0.02,
-                1e-6,
-                ROPE_THETA,
-                false,
-                feedForward,
-                mlp,
-                raw ? 1 : experts,
-                1,
-                -1,
-                -1);
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(hidden)
+                .layers(layers)
+                .maxPositions(positions)
+                .heads(heads, heads)
+                .feedForward(FeedForwardSpec.steel(feedForward, mlp, intermediate, div, raw ? 1 : experts, 1))
+                .rope(RopeSpec.unscaled(ROPE_THETA))
+                .build();
     }
 
     /** Sequences of a step. */

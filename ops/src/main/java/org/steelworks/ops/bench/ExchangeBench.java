@@ -19,8 +19,7 @@ import org.steelworks.core.aeron.MediaDriverOwner;
 import org.steelworks.core.aeron.StreamPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.ops.process.WorkerJvm;
 
@@ -53,25 +52,14 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
     }
 
     private static ModelSpec model(int vocabulary) {
-        return new ModelSpec(
-                vocabulary,
-                HIDDEN,
-                HIDDEN,
-                1,
-                1,
-                1,
-                1,
-                HIDDEN,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                -1,
-                -1);
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(HIDDEN)
+                .layers(1)
+                .maxPositions(HIDDEN)
+                .heads(1, 1)
+                .feedForward(FeedForwardSpec.swiGlu(HIDDEN))
+                .build();
     }
 
     /** Starts driver and members, and waits for them. */

@@ -8,8 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.pack.ShardHeader;
 import org.steelworks.data.pack.TokenType;
@@ -37,25 +36,14 @@ public final class DrillRun {
     /** The same with another hidden size: a model has about 52 times its square in parameters. */
     public static Path write(Path folder, int width) throws IOException {
         int vocabulary = 16 * width;
-        ModelSpec model = new ModelSpec(
-                vocabulary,
-                width,
-                2 * width,
-                1,
-                2,
-                4,
-                4,
-                SEQUENCE,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                -1,
-                -1);
+        ModelSpec model = ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(width)
+                .layers(2)
+                .maxPositions(SEQUENCE)
+                .heads(4, 4)
+                .feedForward(FeedForwardSpec.swiGlu(2 * width))
+                .build();
         TokenType type = TokenType.forVocabulary(vocabulary);
         int tokens = BLOCKS * (SEQUENCE + 1);
         ByteBuffer shard =

@@ -6,8 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /** The recipe that a quickstart on one's own text leaves behind: an ordinary one, with paths beside it. */
@@ -37,25 +36,16 @@ final class OwnTextRecipe {
     }
 
     static ModelSpec model(ModelChoice.Size size, int vocabulary, int sequence) {
-        return new ModelSpec(
-                vocabulary,
-                size.width(),
-                size.inner(),
-                1,
-                size.layers(),
-                size.heads(),
-                size.heads(),
-                Math.max(512, 2 * sequence),
-                0.02,
-                1e-6,
-                10_000,
-                true,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                vocabulary - 3,
-                vocabulary - 1);
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(size.width())
+                .layers(size.layers())
+                .maxPositions(Math.max(512, 2 * sequence))
+                .heads(size.heads(), size.heads())
+                .feedForward(FeedForwardSpec.swiGlu(size.inner()))
+                .tied(true)
+                .tokenIds(vocabulary - 3, vocabulary - 1)
+                .build();
     }
 
     /** Writes {@code config.json} and {@code recipe.yaml}; returns the recipe's path. */

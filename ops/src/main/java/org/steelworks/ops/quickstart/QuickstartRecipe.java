@@ -7,8 +7,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
 
@@ -31,25 +30,16 @@ final class QuickstartRecipe {
 
     /** The model for a tokenizer with so many ids. */
     static ModelSpec model(int vocabulary) {
-        return new ModelSpec(
-                vocabulary,
-                128,
-                344,
-                1,
-                2,
-                4,
-                4,
-                512,
-                0.02,
-                1e-6,
-                10_000,
-                true,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                vocabulary - 3,
-                vocabulary - 1);
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(128)
+                .layers(2)
+                .maxPositions(512)
+                .heads(4, 4)
+                .feedForward(FeedForwardSpec.swiGlu(344))
+                .tied(true)
+                .tokenIds(vocabulary - 3, vocabulary - 1)
+                .build();
     }
 
     /**

@@ -18,8 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
@@ -145,25 +144,14 @@ class TrainSystemTest {
     }
 
     private static void writeRecipe() throws IOException {
-        ModelSpec model = new ModelSpec(
-                VOCABULARY,
-                16,
-                24,
-                1,
-                2,
-                4,
-                2,
-                64,
-                0.02,
-                1e-6,
-                10_000,
-                false,
-                FeedForwardKind.RAW,
-                MlpKind.RAW,
-                1,
-                1,
-                -1,
-                -1);
+        ModelSpec model = ModelSpec.builder()
+                .vocabSize(VOCABULARY)
+                .hiddenSize(16)
+                .layers(2)
+                .maxPositions(64)
+                .heads(4, 2)
+                .feedForward(FeedForwardSpec.swiGlu(24))
+                .build();
         Files.writeString(
                 folder.resolve("config.json"), ModelConfigReader.write(model).toString());
         writeShard("shards", BLOCKS, 7919);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -37,25 +38,14 @@ import org.steelworks.ops.run.RunDataFile;
 class RunDataTest {
     private static final int VOCABULARY = 512;
     private static final int BLOCK = 5;
-    private static final ModelSpec MODEL = new ModelSpec(
-            VOCABULARY,
-            64,
-            64,
-            4,
-            2,
-            4,
-            4,
-            128,
-            0.02,
-            1e-6,
-            10_000,
-            false,
-            FeedForwardKind.RAW,
-            MlpKind.RAW,
-            1,
-            1,
-            -1,
-            -1);
+    private static final ModelSpec MODEL = ModelSpec.builder()
+            .vocabSize(VOCABULARY)
+            .hiddenSize(64)
+            .layers(2)
+            .maxPositions(128)
+            .heads(4, 4)
+            .feedForward(FeedForwardSpec.steel(FeedForwardKind.RAW, MlpKind.RAW, 64, 4, 1, 1))
+            .build();
 
     @TempDir
     private Path dir;

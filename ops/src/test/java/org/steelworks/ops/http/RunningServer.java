@@ -39,9 +39,8 @@ import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.ops.dashboard.Dashboard;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.StatusBoard;
@@ -56,8 +55,7 @@ public final class RunningServer implements AutoCloseable {
             train: {steps: 200, global_batch: 8, micro_batch: 4}
             """;
 
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
 
     private final ActorTestKit kit;
     private final HttpServer server;

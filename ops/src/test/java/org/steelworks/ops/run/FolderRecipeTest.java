@@ -13,14 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.feed.FeedPlan;
 
 class FolderRecipeTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final String RECIPE =
             """
             kind: pretrain

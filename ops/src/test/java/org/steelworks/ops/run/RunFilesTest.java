@@ -58,14 +58,12 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.spec.FeedForwardKind;
-import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.feed.FeedPlan;
 
 class RunFilesTest {
-    private static final ModelSpec MODEL = new ModelSpec(
-            512, 64, 64, 4, 2, 4, 4, 128, 0.02, 1e-6, 10_000, false, FeedForwardKind.RAW, MlpKind.RAW, 1, 1, -1, -1);
+    private static final ModelSpec MODEL = TestModels.small().build();
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("threads", "1"));
     private static final BucketPlan BUCKETS = BucketPlan.of(ParameterTable.of(MODEL));
     private static final Member A = new Member(new WorkerId("node-1", 0), 11);

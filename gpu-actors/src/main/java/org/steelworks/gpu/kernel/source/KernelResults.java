@@ -4,9 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -20,11 +21,18 @@ public final class KernelResults {
     private static final String RESOURCE = "/kernel-results.txt";
     private static final String RESULTS = "results ";
 
-    /** By name of the results, oldest first: lines {@code kernel digest} of the texts that give them. */
-    private final Map<String, Set<String>> texts;
+    /**
+     * One name of the table.
+     *
+     * @param with kernels that a run must call to have this name
+     * @param lines {@code kernel digest} of the texts that give these results
+     */
+    private record Known(String name, List<String> with, Set<String> lines) {}
 
-    private KernelResults(Map<String, Set<String>> texts) {
-        this.texts = texts;
+    private final List<Known> known;
+
+    private KernelResults(List<Known> known) {
+        this.known = known;
     }
 
     /** The results that are known, from the resource {@code kernel-results.txt}, which explains itself. */
@@ -40,20 +48,22 @@ public final class KernelResults {
     }
 
     static KernelResults parse(String table) {
-        Map<String, Set<String>> texts = new LinkedHashMap<>();
-        Set<String> current = Set.of();
-        for (String line : table.split("\n")) {
+        List<Known> known = new ArrayList<>();
+        Set<String> current = new HashSet<>();
+        for (String line : table.split("\n", -1)) {
             if (line.startsWith(RESULTS)) {
-                current = texts.computeIfAbsent(line.substring(RESULTS.length()).strip(), name -> new HashSet<>());
+                current = current.isEmpty() ? current : new HashSet<>();
+                List<String> words = List.of(line.strip().split(" ", -1));
+                known.add(new Known(words.get(1), words.stream().skip(3).toList(), current));
             } else if (!line.isBlank() && !line.startsWith("#")) {
                 current.add(line.strip());
             }
         }
-        return new KernelResults(texts);
+        return new KernelResults(known);
     }
 
     /**
-     * The name of what some kernels compute: that of the oldest results which the texts of all of them are known to give, or
+     * The name of what some kernels compute: that of the first results which the texts of all of them are known to give, or
      * else a digest of these texts.
      *
      * @param kernels by name; what they call belongs to them
@@ -61,16 +71,11 @@ public final class KernelResults {
     public String name(KernelSource source, Collection<String> kernels) {
         SortedMap<String, String> used = source.kernels(kernels);
         Set<String> lines = lines(used);
-        return texts.entrySet().stream()
-                .filter(known -> known.getValue().containsAll(lines))
-                .map(Map.Entry::getKey)
+        return known.stream()
+                .filter(results -> kernels.containsAll(results.with) && results.lines.containsAll(lines))
+                .map(Known::name)
                 .findFirst()
                 .orElseGet(() -> KernelSource.digest(used));
-    }
-
-    /** Names of all known results, oldest first. */
-    Set<String> names() {
-        return texts.keySet();
     }
 
     /** The lines of the table for kernels, by name and text. */

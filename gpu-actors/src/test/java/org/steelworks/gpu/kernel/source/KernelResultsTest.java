@@ -6,8 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.network.TrainingKernels;
 
 class KernelResultsTest {
     private static final String F = "def f(self: __torch__.Kernels, x: Tensor) -> Tensor:\n  return (self).g(x, )\n";
@@ -64,13 +70,27 @@ class KernelResultsTest {
     @Test
     void shouldHaveTheTextsThatItsResultsAreNamedAfter() {
         KernelResults results = KernelResults.ofResources();
-        assertThat(results.names()).isEqualTo(KeptKernels.all().keySet());
-        KeptKernels.all().forEach((name, kept) -> {
-            assertThat(kept.digest()).isEqualTo(name);
-            assertThat(results.name(kept, kept.kernels().keySet()))
-                    .as("lines of this text: %s", String.join("\n", KernelResults.lines(kept.kernels())))
-                    .isEqualTo(name);
-        });
-        assertThat(KernelResults.lines(KernelLibrary.kernelSource().kernels())).isNotEmpty();
+        KernelSource first = KeptKernels.all().get(KeptKernels.FIRST);
+        List<String> pretraining = List.of("attention_forward", "dense_forward", "mixture_forward", "head_chunk");
+
+        assertThat(results.name(first, pretraining)).isEqualTo(first.digest());
+    }
+
+    /** Stored fine-tuning runs name their kernels by the digest of the kept texts that they used. */
+    @ParameterizedTest
+    @EnumSource(names = {"SFT", "DPO", "GRPO"})
+    void shouldNameFineTuningKernelsAsStoredRunsDo(RunKind kind) {
+        KernelSource kept = KeptKernels.all().get(KeptKernels.FINE_TUNING);
+        KernelSource present = KernelLibrary.kernelSource();
+        for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
+            List<String> kernels =
+                    TrainingKernels.of(GoldenFiles.spec(variant), new ObjectiveSpec(kind, 8, null, null));
+
+            assertThat(KernelResults.ofResources().name(present, kernels))
+                    .as(
+                            "lines of the present text:%n%s",
+                            String.join("\n", KernelResults.lines(present.kernels(kernels))))
+                    .isEqualTo(KernelSource.digest(kept.kernels(kernels)));
+        }
     }
 }

@@ -1,0 +1,100 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+/** Typed access to the keys of a {@code config.json}, or of an object in it. Errors name the key and its value. */
+final class ConfigKeys {
+    private final JsonNode object;
+    private final String prefix;
+
+    ConfigKeys(JsonNode object) {
+        this(object, "");
+    }
+
+    private ConfigKeys(JsonNode object, String prefix) {
+        this.object = object;
+        this.prefix = prefix;
+    }
+
+    /** The keys of the object under {@code key}. */
+    ConfigKeys within(String key) {
+        return new ConfigKeys(object.path(key), prefix + key + ".");
+    }
+
+    JsonNode get(String key) {
+        return object.path(key);
+    }
+
+    /** Whether the key has a value other than null. */
+    boolean has(String key) {
+        return object.hasNonNull(key);
+    }
+
+    /** Whether the key is there with the value null, which transformers treats differently from an absent key. */
+    boolean isNull(String key) {
+        return object.path(key).isNull();
+    }
+
+    /** Fails unless the key has a value. */
+    ConfigKeys require(String key, String why) {
+        if (!has(key)) {
+            throw new IllegalArgumentException("key " + prefix + key + " is missing: " + why);
+        }
+        return this;
+    }
+
+    String text(String key, String otherwise) {
+        if (has(key) && !get(key).isTextual()) {
+            throw bad(key, "a text is expected");
+        }
+        return has(key) ? get(key).asText() : otherwise;
+    }
+
+    int integer(String key, int otherwise) {
+        if (has(key) && !isInt(get(key))) {
+            throw bad(key, "a whole number is expected");
+        }
+        return has(key) ? get(key).intValue() : otherwise;
+    }
+
+    double number(String key, double otherwise) {
+        if (has(key) && !get(key).isNumber()) {
+            throw bad(key, "a number is expected");
+        }
+        return has(key) ? get(key).doubleValue() : otherwise;
+    }
+
+    boolean truth(String key, boolean otherwise) {
+        if (has(key) && !get(key).isBoolean()) {
+            throw bad(key, "true or false is expected");
+        }
+        return has(key) ? get(key).booleanValue() : otherwise;
+    }
+
+    /** A token id, or the first of a list; -1 for null, and {@code otherwise} for an absent key. */
+    int tokenId(String key, int otherwise) {
+        if (!has(key)) {
+            return isNull(key) ? -1 : otherwise;
+        }
+        JsonNode value = get(key).isArray() ? get(key).path(0) : get(key);
+        if (value.isNull()) {
+            return -1;
+        }
+        if (!isInt(value) || value.intValue() < 0) {
+            throw bad(key, "a token id is expected");
+        }
+        return value.intValue();
+    }
+
+    private static boolean isInt(JsonNode value) {
+        return value.isIntegralNumber() && value.canConvertToInt();
+    }
+
+    IllegalArgumentException bad(String key, String advice) {
+        return bad(key, get(key), advice);
+    }
+
+    IllegalArgumentException bad(String key, Object value, String advice) {
+        return new IllegalArgumentException("key " + prefix + key + " is " + value + ": " + advice);
+    }
+}

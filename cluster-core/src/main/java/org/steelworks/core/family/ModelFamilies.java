@@ -1,0 +1,57 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.steelworks.core.spec.ModelSpec;
+
+/** The supported model families, and which of them a model or a {@code config.json} belongs to. */
+public final class ModelFamilies {
+    private static final ModelFamily STEEL = new SteelFamily();
+    private static final List<ModelFamily> ALL = List.of(new Qwen2Family(), STEEL);
+
+    private ModelFamilies() {}
+
+    /** The family that writes and exports a model. */
+    public static ModelFamily of(ModelSpec spec) {
+        return spec.feedForward().isSwiGlu()
+                ? withType(spec.family())
+                        .orElseThrow(() -> new IllegalArgumentException("there is no model family " + spec.family()))
+                : STEEL;
+    }
+
+    /**
+     * Reads a configuration.
+     *
+     * @throws IllegalArgumentException naming the key, its value and what is supported
+     */
+    public static ModelSpec read(ObjectNode config) {
+        ConfigKeys keys = new ConfigKeys(config);
+        return of(keys).read(keys);
+    }
+
+    private static ModelFamily of(ConfigKeys keys) {
+        String architecture = keys.get("architectures").path(0).asText("");
+        if (SteelFamily.hasOwnKeys(keys) || architecture.equals(STEEL.architecture())) {
+            return STEEL;
+        }
+        String supported = "the supported types are "
+                + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "));
+        keys.require("model_type", supported + "; a Steel-LLM variant may give FFN_type instead");
+        ModelFamily family = withType(keys.text("model_type", "")).orElseThrow(() -> keys.bad("model_type", supported));
+        // Early Llama files spell the class LLaMAForCausalLM.
+        if (!architecture.isEmpty() && !architecture.equalsIgnoreCase(family.architecture())) {
+            throw keys.bad(
+                    "architectures",
+                    "the supported class of model_type " + family.modelType() + " is " + family.architecture());
+        }
+        return family;
+    }
+
+    private static Optional<ModelFamily> withType(String modelType) {
+        return ALL.stream()
+                .filter(family -> family.modelType().equals(modelType))
+                .findFirst();
+    }
+}

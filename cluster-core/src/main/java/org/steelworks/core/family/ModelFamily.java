@@ -1,0 +1,98 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * One {@code model_type}: reads its {@code config.json} as a {@link ModelSpec} and writes it again. Keys that change what is
+ * computed are checked, absent keys take the defaults of transformers, and other keys are ignored. {@link ModelFamilies}
+ * lists the families.
+ */
+public abstract class ModelFamily {
+    private final String modelType;
+    private final String architecture;
+
+    ModelFamily(String modelType, String architecture) {
+        this.modelType = modelType;
+        this.architecture = architecture;
+    }
+
+    /** The value of {@code model_type}. */
+    public final String modelType() {
+        return modelType;
+    }
+
+    /** The class in transformers. */
+    public final String architecture() {
+        return architecture;
+    }
+
+    /** Whether transformers needs the modelling file that an export brings along. */
+    public boolean needsModellingFile() {
+        return false;
+    }
+
+    /** Reads a configuration; throws {@link IllegalArgumentException} with the key of what is not supported. */
+    abstract ModelSpec read(ConfigKeys keys);
+
+    /** The keys that {@link ModelFamilies#read} needs to give {@code spec} again: what a checkpoint keeps of its model. */
+    public abstract ObjectNode write(ModelSpec spec);
+
+    /** The architecture that the {@link #export} of {@code spec} reads back as. It computes the same. */
+    public ModelSpec exported(ModelSpec spec) {
+        return spec;
+    }
+
+    /** The {@code config.json} of an exported model, without the type of its weights. */
+    public final ObjectNode export(ModelSpec spec) {
+        ObjectNode config = JsonNodeFactory.instance.objectNode();
+        config.put("model_type", modelType).putArray("architectures").add(architecture);
+        if (needsModellingFile()) {
+            config.putObject("auto_map")
+                    .put("AutoConfig", "modeling_steel.SteelConfig")
+                    .put("AutoModelForCausalLM", "modeling_steel.SteelForCausalLM");
+        }
+        config.setAll(write(exported(spec)));
+        config.put("attention_dropout", 0.0);
+        addExportKeys(spec, config);
+        return config.put("use_cache", true).putNull("pad_token_id");
+    }
+
+    /** Adds the keys that only other tools need. */
+    void addExportKeys(ModelSpec spec, ObjectNode config) {}
+
+    /**
+     * The values that a family's configuration class gives to absent keys, where families differ.
+     *
+     * @param kvHeads 0 for as many as query heads
+     * @param bosId -1 for none, like {@code eosId}
+     */
+    record Defaults(int vocabSize, int intermediateSize, int kvHeads, int maxPositions, int bosId, int eosId) {}
+
+    /** Reads the keys that all families share. */
+    static ModelSpec.Builder readShared(ConfigKeys keys, Defaults defaults) {
+        if (!keys.text("hidden_act", "silu").equals("silu")) {
+            throw keys.bad("hidden_act", "the supported activation is silu");
+        }
+        if (keys.number("attention_dropout", 0) != 0) {
+            throw keys.bad("attention_dropout", "dropout is not supported, set it to 0");
+        }
+        int heads = keys.integer("num_attention_heads", 32);
+        boolean likeHeads = defaults.kvHeads == 0 || keys.isNull("num_key_value_heads");
+        ModelSpec.Builder model = ModelSpec.builder()
+                .vocabSize(keys.integer("vocab_size", defaults.vocabSize))
+                .hiddenSize(keys.integer("hidden_size", 4096))
+                .layers(keys.integer("num_hidden_layers", 32))
+                .heads(heads, keys.integer("num_key_value_heads", likeHeads ? heads : defaults.kvHeads))
+                .maxPositions(keys.integer("max_position_embeddings", defaults.maxPositions))
+                .initializerRange(keys.number("initializer_range", 0.02))
+                .rmsNormEps(keys.number("rms_norm_eps", 1e-6))
+                .rope(RopeConfig.read(keys))
+                .tied(keys.truth("tie_word_embeddings", false))
+                .feedForward(FeedForwardSpec.swiGlu(keys.integer("intermediate_size", defaults.intermediateSize)))
+                .tokenIds(keys.tokenId("bos_token_id", defaults.bosId), keys.tokenId("eos_token_id", defaults.eosId));
+        return keys.has("head_dim") ? model.headSize(keys.integer("head_dim", 0)) : model;
+    }
+}

@@ -1,0 +1,66 @@
+package org.steelworks.core.family;
+
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Steel-LLM's variants: Qwen2 with another feed-forward part. They are exported as {@code model_type steel} with a modelling
+ * file, because a library that took them for Qwen2 would silently start with random feed-forward weights.
+ */
+final class SteelFamily extends Qwen2Family {
+    SteelFamily() {
+        super("steel", "SteelForCausalLM");
+    }
+
+    /** Whether a configuration has a key that only this family knows. Its published files say {@code model_type qwen2}. */
+    static boolean hasOwnKeys(ConfigKeys keys) {
+        return keys.has("FFN_type") || keys.has("mlp_type") || keys.has("mlp_div_ratio");
+    }
+
+    @Override
+    public boolean needsModellingFile() {
+        return true;
+    }
+
+    @Override
+    ModelSpec read(ConfigKeys keys) {
+        ModelSpec qwen2 = super.read(keys);
+        FeedForwardKind kind = choice(keys, "FFN_type", FeedForwardKind.values(), FeedForwardKind::key);
+        keys.require("mlp_div_ratio", "Steel-LLM divides intermediate_size by it");
+        if (kind != FeedForwardKind.RAW) {
+            keys.require("n_experts", "FFN_type " + kind.key() + " has experts");
+        }
+        if (kind == FeedForwardKind.SOFTMOE_V2) {
+            keys.require("slots_per_expert", "FFN_type softmoe_v2 has slots");
+        }
+        boolean slots = kind == FeedForwardKind.SOFTMOE_V2 || kind == FeedForwardKind.SOFTMOE_V3;
+        return qwen2.toBuilder()
+                .feedForward(FeedForwardSpec.steel(
+                        kind,
+                        choice(keys, "mlp_type", MlpKind.values(), MlpKind::key),
+                        qwen2.feedForward().intermediateSize(),
+                        keys.integer("mlp_div_ratio", 1),
+                        kind == FeedForwardKind.RAW ? 1 : keys.integer("n_experts", 1),
+                        slots ? keys.integer("slots_per_expert", 1) : 1))
+                .build();
+    }
+
+    private static <T> T choice(ConfigKeys keys, String key, T[] values, Function<T, String> name) {
+        String all = Arrays.stream(values).map(name).collect(Collectors.joining(", "));
+        String given = keys.require(key, "give one of " + all).text(key, "");
+        return Arrays.stream(values)
+                .filter(value -> name.apply(value).equals(given))
+                .findFirst()
+                .orElseThrow(() -> keys.bad(key, given, "use one of " + all));
+    }
+
+    @Override
+    public ModelSpec exported(ModelSpec spec) {
+        return spec;
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.core.spec;
+
+/**
+ * The attention of every decoder layer.
+ *
+ * @param heads query heads
+ * @param kvHeads key and value heads; {@code heads} must be a multiple
+ * @param headSize width of one head ({@code head_dim}); all heads together need not be as wide as the model
+ * @param bias which projections have a bias
+ * @param qkNorm whether each query head and key head passes an RMSNorm before the rotary embedding
+ * @param window positions that a query sees ({@code sliding_window}); 0 for all
+ */
+public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boolean qkNorm, int window) {
+    /** Which projections have a bias. */
+    public enum Bias {
+        NONE("none"),
+        /** Query, key and value, as in Qwen2. */
+        QKV("qkv"),
+        /** These and {@code o_proj}, as with Llama's {@code attention_bias}. */
+        ALL("all");
+
+        private final String key;
+
+        Bias(String key) {
+            this.key = key;
+        }
+
+        /** The value in a run's digest. */
+        public String key() {
+            return key;
+        }
+    }
+
+    public AttentionSpec {
+        ModelSpec.positive("num_attention_heads", heads);
+        ModelSpec.positive("num_key_value_heads", kvHeads);
+        ModelSpec.positive("head_dim", headSize);
+        if (headSize % 2 != 0) {
+            throw new IllegalArgumentException(
+                    "head size " + headSize
+                            + " (head_dim, or hidden_size / num_attention_heads) must be even: the rotary embedding rotates pairs");
+        }
+        if (heads % kvHeads != 0) {
+            throw new IllegalArgumentException(
+                    "num_attention_heads " + heads + " must be a multiple of num_key_value_heads " + kvHeads);
+        }
+        if (window < 0) {
+            throw new IllegalArgumentException("sliding_window is " + window + ", must be at least 1");
+        }
+    }
+
+    /** Width of all query heads. */
+    public long queryWidth() {
+        return (long) heads * headSize;
+    }
+
+    /** Width of all key heads, and of all value heads. */
+    public long kvWidth() {
+        return (long) kvHeads * headSize;
+    }
+}

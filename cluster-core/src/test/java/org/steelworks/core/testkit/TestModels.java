@@ -1,0 +1,22 @@
+package org.steelworks.core.testkit;
+
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+
+/** The architecture of tests that need just any model. */
+public final class TestModels {
+    private TestModels() {}
+
+    /** A small Qwen2: 512 tokens, width 64, 2 layers, 4 heads, 128 positions. */
+    public static ModelSpec.Builder small() {
+        return ModelSpec.builder()
+                .vocabSize(512)
+                .hiddenSize(64)
+                .layers(2)
+                .maxPositions(128)
+                .heads(4, 4)
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.RAW, MlpKind.RAW, 64, 4, 1, 1));
+    }
+}
