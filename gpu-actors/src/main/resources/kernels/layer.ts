@@ -13,16 +13,46 @@ def turn(self: __torch__.Kernels, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor
   second = torch.addcmul_(torch.mul_(x[1], cos), x[0], sin, value=sign)
   return torch.copy_(x[0], first)
 
-# Query, key and value of all heads, [B, S, H + 2 K, E]; query and key are turned.
-def heads(self: __torch__.Kernels, h_BSD: Tensor, r_BS1: Tensor, parts: List[Tensor], gain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor) -> Tensor:
-  D = (self).width(dims, )
+# QK-norm: [factors, heads]. The factors are r with the reciprocal root mean square of each query and key head after it,
+# [B, S, 1 + H + K]. The heads are followed by query and key as they were before the norm, [B, S, H + 2 K + H + K, E].
+def normalized_heads(self: __torch__.Kernels, r_BS1: Tensor, all_BSHE: Tensor, gains: List[Tensor], dims: Tensor, eps: Tensor) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
-  x = torch.to((self).normed(h_BSD, r_BS1, gain, ), ops.prim.dtype(parts[0]))
-  qkv = (self).linear(x, torch.view(parts[0], [-1, D]), (self).present(parts[1], ), dims, )
+  before = torch.slice(all_BSHE, 2, 0, H + K)
+  wide = torch.to(before, 6)
+  r_BSH1 = (self).reciprocal_rms(wide, eps, )
+  x = torch.mul(wide, r_BSH1)
+  torch.mul_(torch.slice(x, 2, 0, H), gains[4])
+  torch.mul_(torch.slice(x, 2, H), gains[5])
+  heads = torch.cat([torch.to(x, ops.prim.dtype(all_BSHE)), torch.slice(all_BSHE, 2, H + K), before], 2)
+  return [torch.cat([r_BS1, torch.squeeze(r_BSH1, 3)], 2), heads]
+
+# In place: the gradient of heads first .. end after their norm becomes that before it. Stores the gradient of their gain.
+def normalized_heads_backward(self: __torch__.Kernels, dheads: Tensor, heads_BSHE: Tensor, factors: Tensor, first: int, end: int, gain: Tensor, sum_gain: Tensor, mode: Tensor) -> Tensor:
+  kept = torch.size(dheads, 2)
+  d = torch.slice(dheads, 2, first, end)
+  x = torch.contiguous(torch.to(torch.slice(heads_BSHE, 2, kept + first, kept + end), 6))
+  r = torch.unsqueeze(torch.contiguous(torch.slice(factors, 2, 1 + first, 1 + end)), 3)
+  zero = torch.zeros([], dtype=6, device=ops.prim.device(dheads))
+  return torch.copy_(d, (self).norm_backward(torch.contiguous(torch.to(d, 6)), x, r, gain, sum_gain, zero, mode, ))
+
+# [r, heads]: the reciprocal root mean squares of h, and query, key and value of all heads, [B, S, H + 2 K, E]. Query and key
+# are turned. With QK-norm both results are longer, as normalized_heads says.
+def attention_before(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
+  parts = (self).matmul_parts(matmul, dims, )
+  gains = (self).plain_parts(plain, dims, )
+  r_BS1 = (self).reciprocal_rms(h_BSD, eps, )
+  x = torch.to((self).normed(h_BSD, r_BS1, gains[0], ), ops.prim.dtype(parts[0]))
+  qkv = (self).linear(x, torch.view(parts[0], [-1, (self).width(dims, )]), (self).present(parts[1], ), dims, )
   all_BSHE = torch.view(qkv, [torch.size(h_BSD, 0), torch.size(h_BSD, 1), H + 2 * K, (self).head_size(dims, )])
-  turned = (self).turn(torch.slice(all_BSHE, 2, 0, H + K), cos, sin, 1., )
-  return all_BSHE
+  if (self).normalizes_heads(dims, ):
+    results = (self).normalized_heads(r_BS1, all_BSHE, gains, dims, eps, )
+  else:
+    results = [r_BS1, all_BSHE]
+  turned = (self).turn(torch.slice(results[1], 2, 0, H + K), cos, sin, 1., )
+  return [results[0], results[1]]
 
 # Query [B, H, S, E], key and value [B, H, S, E]: key or value head k serves query heads k * groups .. (k + 1) * groups - 1.
 def query_key_value(self: __torch__.Kernels, heads_BSHE: Tensor, dims: Tensor) -> List[Tensor]:
@@ -124,13 +154,6 @@ def attend_apart_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Ten
       torch.add_((self).stretch(r[j], parts, i, int(j > 0), ), d[j])
   return r
 
-# Reciprocal root mean squares of h, and the heads made of it.
-def attention_before(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
-  parts = (self).matmul_parts(matmul, dims, )
-  gains = (self).plain_parts(plain, dims, )
-  r = (self).reciprocal_rms(h_BSD, eps, )
-  return [r, (self).heads(h_BSD, r, parts, gains[0], cos, sin, dims, )]
-
 def attention_behind(self: __torch__.Kernels, h_BSD: Tensor, before: List[Tensor], attention: List[Tensor], matmul: Tensor, plain: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
   parts = (self).matmul_parts(matmul, dims, )
   gains = (self).plain_parts(plain, dims, )
@@ -170,7 +193,7 @@ def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
   return [dh1, torch.transpose(torch.view(do_ND, torch.size(torch.transpose(attended, 1, 2))), 1, 2)]
 
 # Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
-def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
+def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
   D = (self).width(dims, )
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
@@ -179,11 +202,15 @@ def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD:
   gains = (self).plain_parts(plain, dims, )
   gain_sums = (self).plain_parts(sum_plain, dims, )
   T = ops.prim.dtype(matmul)
-  dheads = torch.empty_like(heads_BSHE)
+  r = torch.contiguous(torch.slice(factors, 2, 0, 1))
+  dheads = torch.empty_like(torch.slice(heads_BSHE, 2, 0, H + 2 * K), memory_format=0)
   torch.copy_(torch.slice(dheads, 2, 0, H), torch.transpose(d[0], 1, 2))
   torch.copy_(torch.slice(dheads, 2, H, H + K), (self).add_groups(torch.transpose(d[1], 1, 2), K, ))
   torch.copy_(torch.slice(dheads, 2, H + K, H + 2 * K), (self).add_groups(torch.transpose(d[2], 1, 2), K, ))
   turned = (self).turn(torch.slice(dheads, 2, 0, H + K), cos, sin, -1., )
+  if (self).normalizes_heads(dims, ):
+    query = (self).normalized_heads_backward(dheads, heads_BSHE, factors, 0, H, gains[4], gain_sums[4], mode, )
+    key = (self).normalized_heads_backward(dheads, heads_BSHE, factors, H, H + K, gains[5], gain_sums[5], mode, )
   d_NO = torch.view(dheads, [torch.size(h_BSD, 0) * torch.size(h_BSD, 1), -1])
   x_ND = torch.to(torch.view((self).normed(h_BSD, r, gains[0], ), [-1, D]), T)
   bias = (self).add_bias_gradient(sums[1], d_NO, mode, )
@@ -233,7 +260,7 @@ def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   parts = (self).matmul_parts(matmul, dims, )
   plains = (self).plain_parts(plain, dims, )
   n = torch.len(caches) // 2
-  heads_BSHE = (self).heads(h_BSD, (self).reciprocal_rms(h_BSD, eps, ), parts, plains[0], cos, sin, dims, )
+  heads_BSHE = (self).attention_before(h_BSD, matmul, plain, cos, sin, dims, eps, )[1]
   if torch.size(h_BSD, 0) == 1:
     attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
   else:

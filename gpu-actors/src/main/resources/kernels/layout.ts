@@ -38,6 +38,10 @@ def widens(self: __torch__.Kernels, dims: Tensor) -> bool:
 def head_size(self: __torch__.Kernels, dims: Tensor) -> int:
   return int(dims[9])
 
+# Whether each query head and key head passes an RMSNorm.
+def normalizes_heads(self: __torch__.Kernels, dims: Tensor) -> bool:
+  return int(dims[24]) != 0
+
 def part_sizes(self: __torch__.Kernels, dims: Tensor, first: int, end: int) -> List[int]:
   return annotate(List[int], torch.slice(dims, 0, first, end).tolist())
 

@@ -39,6 +39,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
 
     private static void architecture(StringBuilder text, ModelSpec spec, DType dtype) {
         text.append("\n## Architecture\n\n| item | value |\n|---|---|\n");
+        row(text, "model type", ModelFamilies.of(spec).modelType());
         row(text, "parameters", ParameterTable.of(spec).elements());
         row(text, "layers", spec.layers());
         row(text, "hidden size", spec.hiddenSize());
@@ -53,7 +54,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
                 spec.feedForward().kind().key() + " with "
                         + spec.feedForward().mlp().key() + " experts");
         row(text, "vocabulary", spec.vocabSize());
-        row(text, "longest sequence", spec.maxPositions());
+        row(text, "longest sequence", spec.maxPositionEmbeddings());
         row(text, "weights", HuggingFaceConfig.torchName(dtype));
     }
 

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -141,17 +142,29 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     private void openFiles() throws IOException {
-        DirectoryStore store = new DirectoryStore(folder);
-        if (store.exists(ShardPlan.INDEX)) {
+        if (Files.exists(folder.resolve(ShardPlan.INDEX))) {
             for (Map.Entry<String, Set<String>> file : weightMap().entrySet()) {
-                add(SafetensorsReader.open(store, file.getKey()), file.getValue());
+                add(openFile(file.getKey()), file.getValue());
             }
-        } else if (store.exists(ShardPlan.SINGLE)) {
-            add(SafetensorsReader.open(store, ShardPlan.SINGLE), null);
+        } else if (Files.exists(folder.resolve(ShardPlan.SINGLE), LinkOption.NOFOLLOW_LINKS)) {
+            add(openFile(ShardPlan.SINGLE), null);
         } else {
             throw new FormatException(folder + " holds neither " + ShardPlan.SINGLE + " nor " + ShardPlan.INDEX
                     + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not read");
         }
+    }
+
+    /** Follows a symbolic link, because the snapshots of the Hugging Face cache consist of links. */
+    private SafetensorsReader openFile(String name) throws IOException {
+        Path file = folder.resolve(name);
+        if (!Files.isRegularFile(file)) {
+            throw new FormatException(
+                    file + (Files.isSymbolicLink(file) ? " is a link to a missing file" : " is missing")
+                            + ": download or copy the model again");
+        }
+        Path target = file.toRealPath();
+        return SafetensorsReader.open(
+                new DirectoryStore(target.getParent()), target.getFileName().toString());
     }
 
     /** File names with the tensors that the index says they hold. */

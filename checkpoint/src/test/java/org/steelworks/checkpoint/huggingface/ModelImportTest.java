@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
@@ -54,6 +56,26 @@ class ModelImportTest {
                         .isEqualTo(single.tensor(parameter.name()).bytes());
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"f32", "sharded"})
+    void shouldReadASnapshotOfTheHuggingFaceCache(String name) throws IOException {
+        Path blobs = copy(name);
+        Path snapshot = Files.createDirectories(folder.resolve("snapshots/0123"));
+        try (var files = Files.list(blobs)) {
+            for (Path file : files.toList()) {
+                Files.createSymbolicLink(snapshot.resolve(file.getFileName()), snapshot.relativize(file));
+            }
+        }
+
+        try (ModelImport linked = ModelImport.open(snapshot);
+                ModelImport plain = ModelImport.open(blobs)) {
+            assertThat(linked.tensor("model.norm.weight").bytes())
+                    .isEqualTo(plain.tensor("model.norm.weight").bytes());
+        }
+        Files.delete(blobs.resolve(name.equals("f32") ? "model.safetensors" : "model-00002-of-00002.safetensors"));
+        assertThatThrownBy(() -> ModelImport.open(snapshot)).hasMessageContaining("is a link to a missing file");
     }
 
     /** The widened values were computed by PyTorch. */

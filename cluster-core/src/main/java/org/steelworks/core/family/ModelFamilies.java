@@ -9,7 +9,8 @@ import org.steelworks.core.spec.ModelSpec;
 /** The supported model families, and which of them a model or a {@code config.json} belongs to. */
 public final class ModelFamilies {
     private static final ModelFamily STEEL = new SteelFamily();
-    private static final List<ModelFamily> ALL = List.of(new Qwen2Family(), STEEL);
+    private static final List<ModelFamily> ALL =
+            List.of(new LlamaFamily(), new MistralFamily(), new Qwen2Family(), new Qwen3Family(), STEEL);
 
     private ModelFamilies() {}
 

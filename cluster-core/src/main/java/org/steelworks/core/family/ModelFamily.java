@@ -2,6 +2,7 @@ package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -73,26 +74,55 @@ public abstract class ModelFamily {
 
     /** Reads the keys that all families share. */
     static ModelSpec.Builder readShared(ConfigKeys keys, Defaults defaults) {
-        if (!keys.text("hidden_act", "silu").equals("silu")) {
+        if (!List.of("silu", "swish").contains(keys.text("hidden_act", "silu"))) {
             throw keys.bad("hidden_act", "the supported activation is silu");
         }
         if (keys.number("attention_dropout", 0) != 0) {
             throw keys.bad("attention_dropout", "dropout is not supported, set it to 0");
         }
+        if (keys.has("quantization_config")) {
+            throw keys.bad(
+                    "quantization_config",
+                    "set",
+                    "the supported weights are float32, bfloat16 and float16; use the model without quantization");
+        }
         int heads = keys.integer("num_attention_heads", 32);
+        int maxPositions = keys.integer("max_position_embeddings", defaults.maxPositions);
         boolean likeHeads = defaults.kvHeads == 0 || keys.isNull("num_key_value_heads");
         ModelSpec.Builder model = ModelSpec.builder()
                 .vocabSize(keys.integer("vocab_size", defaults.vocabSize))
                 .hiddenSize(keys.integer("hidden_size", 4096))
                 .layers(keys.integer("num_hidden_layers", 32))
                 .heads(heads, keys.integer("num_key_value_heads", likeHeads ? heads : defaults.kvHeads))
-                .maxPositions(keys.integer("max_position_embeddings", defaults.maxPositions))
+                .maxPositions(maxPositions)
                 .initializerRange(keys.number("initializer_range", 0.02))
                 .rmsNormEps(keys.number("rms_norm_eps", 1e-6))
-                .rope(RopeConfig.read(keys))
+                .rope(RopeConfig.read(keys, maxPositions))
                 .tied(keys.truth("tie_word_embeddings", false))
                 .feedForward(FeedForwardSpec.swiGlu(keys.integer("intermediate_size", defaults.intermediateSize)))
                 .tokenIds(keys.tokenId("bos_token_id", defaults.bosId), keys.tokenId("eos_token_id", defaults.eosId));
         return keys.has("head_dim") ? model.headSize(keys.integer("head_dim", 0)) : model;
+    }
+
+    /** Writes {@code model_type} and every key that {@link #readShared} reads, so that no default applies. */
+    final ObjectNode writeShared(ModelSpec spec) {
+        ObjectNode config = JsonNodeFactory.instance.objectNode();
+        config.put("model_type", modelType)
+                .put("vocab_size", spec.vocabSize())
+                .put("hidden_size", spec.hiddenSize())
+                .put("intermediate_size", spec.feedForward().innerSize())
+                .put("num_hidden_layers", spec.layers())
+                .put("num_attention_heads", spec.attention().heads())
+                .put("num_key_value_heads", spec.attention().kvHeads())
+                .put("head_dim", spec.attention().headSize())
+                .put("hidden_act", "silu")
+                .put("max_position_embeddings", spec.maxPositionEmbeddings())
+                .put("initializer_range", spec.initializerRange())
+                .put("rms_norm_eps", spec.rmsNormEps())
+                .put("tie_word_embeddings", spec.tied())
+                .put("bos_token_id", spec.bosId() < 0 ? null : Integer.valueOf(spec.bosId()))
+                .put("eos_token_id", spec.eosId() < 0 ? null : Integer.valueOf(spec.eosId()));
+        RopeConfig.write(spec.rope(), config);
+        return config;
     }
 }

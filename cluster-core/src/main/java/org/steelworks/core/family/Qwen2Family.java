@@ -7,7 +7,7 @@ import org.steelworks.core.spec.ModelSpec;
 
 /** Qwen1.5, Qwen2 and Qwen2.5: query, key and value have a bias. */
 class Qwen2Family extends ModelFamily {
-    static final Defaults DEFAULTS = new Defaults(151_936, 22_016, 0, 32_768, -1, -1);
+    private static final Defaults DEFAULTS = new Defaults(151_936, 22_016, 0, 32_768, -1, -1);
 
     Qwen2Family() {
         this(ModelSpec.QWEN2, "Qwen2ForCausalLM");
@@ -75,6 +75,10 @@ class Qwen2Family extends ModelFamily {
 
     @Override
     void addExportKeys(ModelSpec spec, ObjectNode config) {
+        addNoSlidingWindow(spec, config);
+    }
+
+    static void addNoSlidingWindow(ModelSpec spec, ObjectNode config) {
         config.put("use_sliding_window", false).putNull("sliding_window").put("max_window_layers", spec.layers());
     }
 }

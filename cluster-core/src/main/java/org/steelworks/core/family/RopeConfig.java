@@ -1,8 +1,10 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.spec.RopeSpec;
@@ -13,32 +15,42 @@ import org.steelworks.core.spec.RopeSpec;
  */
 final class RopeConfig {
     private static final String THETA = "rope_theta";
+    private static final String FACTOR = "factor";
+    private static final String ORIGINAL = "original_max_position_embeddings";
+    private static final String SUPPORTED = "the supported types are default, linear, llama3, yarn";
     private static final String PARTIAL = "partial_rotary_factor";
     /** A later one overrides an earlier one, as in transformers. */
     private static final List<String> OBJECTS = List.of("rope_parameters", "rope_scaling");
 
     private RopeConfig() {}
 
-    static RopeSpec read(ConfigKeys config) {
+    static RopeSpec read(ConfigKeys config, int maxPositions) {
+        refusePartial(config);
         RopeSpec rope = RopeSpec.unscaled(config.number(THETA, 10_000));
         for (String key : OBJECTS) {
             if (config.has(key) && !config.get(key).isObject()) {
                 throw config.bad(key, "an object with rope_type and its parameters is expected");
             }
             if (!config.get(key).isEmpty()) {
-                rope = ofAllLayers(config, key, rope.theta());
+                rope = ofAllLayers(config, key, rope.theta(), maxPositions);
             }
         }
         return rope;
     }
 
-    private static RopeSpec ofAllLayers(ConfigKeys config, String key, double theta) {
+    private static RopeSpec ofAllLayers(ConfigKeys config, String key, double theta, int maxPositions) {
         List<ConfigKeys> objects = ofLayerTypes(config, key);
-        RopeSpec first = ofOne(objects.get(0), theta);
+        RopeSpec first = ofOne(objects.get(0), theta, maxPositions);
         for (ConfigKeys object : objects) {
-            RopeSpec own = ofOne(object, theta);
+            RopeSpec own = ofOne(object, theta, maxPositions);
             if (own.theta() != first.theta()) {
                 throw object.bad(THETA, own.theta(), "other layers have " + first.theta() + ", and all must agree");
+            }
+            if (!own.equals(first)) {
+                throw object.bad(
+                        "rope_type",
+                        own.scalingKeys(),
+                        "other layers have " + first.scalingKeys() + ", and all must agree");
             }
         }
         return first;
@@ -65,20 +77,90 @@ final class RopeConfig {
         return used.isEmpty() ? all : used;
     }
 
-    private static RopeSpec ofOne(ConfigKeys keys, double theta) {
+    private static RopeSpec ofOne(ConfigKeys keys, double outerTheta, int maxPositions) {
+        refusePartial(keys);
+        double theta = keys.number(THETA, outerTheta);
         String typeKey = keys.has("rope_type") ? "rope_type" : "type";
-        if (!keys.text(typeKey, "default").equals("default")) {
-            throw keys.bad(typeKey, "the supported type is default");
-        }
-        for (String scale : List.of("factor", PARTIAL)) {
-            if (keys.number(scale, 1) != 1) {
-                throw keys.bad(scale, "the supported value is 1");
+        String type = keys.text(typeKey, "default");
+        RopeSpec.Scaling scaling = Arrays.stream(RopeSpec.Scaling.values())
+                .filter(known -> known.key().equals(type))
+                .findFirst()
+                .orElseThrow(() -> keys.bad(typeKey, SUPPORTED));
+        return switch (scaling) {
+            case NONE -> {
+                if (keys.number(FACTOR, 1) != 1) {
+                    throw keys.bad(FACTOR, "a factor needs a rope_type that scales; " + SUPPORTED);
+                }
+                yield RopeSpec.unscaled(theta);
             }
-        }
-        return RopeSpec.unscaled(keys.number(THETA, theta));
+            case LINEAR -> RopeSpec.linear(theta, required(keys, FACTOR, scaling));
+            case LLAMA3 -> llama3(keys, theta, maxPositions);
+            case YARN -> yarn(keys, theta, maxPositions);
+        };
     }
 
+    private static RopeSpec llama3(ConfigKeys keys, double theta, int maxPositions) {
+        double factor = required(keys, FACTOR, RopeSpec.Scaling.LLAMA3);
+        double slow = required(keys, "low_freq_factor", RopeSpec.Scaling.LLAMA3);
+        double fast = required(keys, "high_freq_factor", RopeSpec.Scaling.LLAMA3);
+        if (fast < slow) {
+            throw keys.bad("high_freq_factor", "it must not be below low_freq_factor");
+        }
+        return RopeSpec.llama3(theta, factor, originalPositions(keys, maxPositions), slow, fast);
+    }
+
+    private static RopeSpec yarn(ConfigKeys keys, double theta, int maxPositions) {
+        int original = originalPositions(keys, maxPositions);
+        double factor = positive(keys, FACTOR, (double) maxPositions / original);
+        double mscale = keys.number("mscale", 0);
+        double allDim = keys.number("mscale_all_dim", 0);
+        double attention = mscale != 0 && allDim != 0
+                ? magnitude(factor, mscale) / magnitude(factor, allDim)
+                : magnitude(factor, 1);
+        return new RopeSpec(
+                theta,
+                RopeSpec.Scaling.YARN,
+                factor,
+                original,
+                keys.number("beta_slow", 0) == 0 ? 1 : positive(keys, "beta_slow", 0),
+                keys.number("beta_fast", 0) == 0 ? 32 : positive(keys, "beta_fast", 0),
+                positive(keys, "attention_factor", attention),
+                keys.truth("truncate", true));
+    }
+
+    /** As {@code get_mscale} in transformers. */
+    private static double magnitude(double factor, double weight) {
+        return factor <= 1 ? 1 : 0.1 * weight * StrictMath.log(factor) + 1;
+    }
+
+    private static int originalPositions(ConfigKeys keys, int maxPositions) {
+        positive(keys, ORIGINAL, 1);
+        return keys.integer(ORIGINAL, maxPositions);
+    }
+
+    private static double required(ConfigKeys keys, String key, RopeSpec.Scaling scaling) {
+        return positive(keys.require(key, "rope_type " + scaling.key() + " needs it"), key, 0);
+    }
+
+    private static double positive(ConfigKeys keys, String key, double otherwise) {
+        double value = keys.number(key, otherwise);
+        if (keys.has(key) && !(value > 0 && Double.isFinite(value))) {
+            throw keys.bad(key, "a positive number is expected");
+        }
+        return value;
+    }
+
+    private static void refusePartial(ConfigKeys keys) {
+        if (keys.number(PARTIAL, 1) != 1) {
+            throw keys.bad(PARTIAL, "the supported value is 1, which rotates the whole head");
+        }
+    }
+
+    /** In the form of transformers 4, which transformers 5 reads too. */
     static void write(RopeSpec rope, ObjectNode config) {
         config.put(THETA, rope.theta());
+        if (rope.scaling() != RopeSpec.Scaling.NONE) {
+            config.set("rope_scaling", new ObjectMapper().valueToTree(rope.scalingKeys()));
+        }
     }
 }

@@ -107,6 +107,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 AttentionSpec.class,
                 AttentionSpec.Bias.class,
                 RopeSpec.class,
-                FeedForwardSpec.class);
+                FeedForwardSpec.class,
+                RopeSpec.Scaling.class);
     }
 }

@@ -87,6 +87,13 @@ public record ModelSpec(
         return attention.window() == 0 ? maxPositionEmbeddings : Math.min(maxPositionEmbeddings, attention.window());
     }
 
+    /** For messages: the key that sets {@link #maxPositions}, with the reason where the key alone does not explain it. */
+    public String maxPositionsKey() {
+        return maxPositions() == maxPositionEmbeddings
+                ? "max_position_embeddings"
+                : "sliding_window (sliding-window attention is not supported)";
+    }
+
     /** Whether all heads together have another width than the model. */
     public boolean hasOwnHeadSize() {
         return attention.queryWidth() != hiddenSize;

@@ -114,6 +114,13 @@ public final class SpecDigest {
         if (m.feedForward().bias()) {
             out.put("mlp_bias", true);
         }
+        m.rope().scalingKeys().forEach((key, value) -> {
+            if (value instanceof Number number) {
+                out.put("rope_scaling." + key, exact(number.doubleValue()));
+            } else {
+                out.put("rope_scaling." + key, value.toString());
+            }
+        });
     }
 
     private static ObjectNode data(DataSpec data, Map<String, String> contents) {

@@ -125,9 +125,9 @@ class ModelConfigReaderTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "\"rope_scaling\": {\"type\": \"linear\", \"factor\": 2.0}|rope_scaling.type is \"linear\"",
-                "\"rope_scaling\": {\"rope_type\": \"yarn\", \"factor\": 4.0}|rope_scaling.rope_type is \"yarn\"",
-                "\"rope_parameters\": {\"rope_type\": \"llama3\"}|rope_parameters.rope_type is \"llama3\"",
+                "\"rope_scaling\": {\"type\": \"dynamic\", \"factor\": 2.0}|rope_scaling.type is \"dynamic\": the supported types are default, linear, llama3, yarn",
+                "\"rope_scaling\": {\"rope_type\": \"yarn\", \"factor\": -4.0}|rope_scaling.factor is -4.0",
+                "\"rope_parameters\": {\"rope_type\": \"llama3\"}|rope_parameters.factor is missing",
                 "\"rope_parameters\": {\"full_attention\": {\"rope_type\": \"dynamic\"}}|full_attention.rope_type is \"dynamic\"",
                 "\"rope_parameters\": {\"a\": {\"rope_theta\": 1}, \"b\": {\"rope_theta\": 2}}|rope_parameters.b.rope_theta is 2.0",
                 "\"rope_parameters\": {\"partial_rotary_factor\": 0.5}|rope_parameters.partial_rotary_factor is 0.5",

@@ -55,7 +55,7 @@ final class PerplexityRun implements TaskRun {
         if (length > model.spec().maxPositions()) {
             throw new InvalidShard(folder + ": its blocks are sequences of " + length + " tokens, the model "
                     + model.name() + " reads at most " + model.spec().maxPositions()
-                    + " (max_position_embeddings); pack with a smaller --block");
+                    + ", its " + model.spec().maxPositionsKey() + "; pack with a smaller --block");
         }
         if (model.hasTokenizer() && !model.tokenizer().hasDigest(index.tokenizerDigest())) {
             throw new InvalidShard(folder + ": was packed with the tokenizer " + index.tokenizerDigest()

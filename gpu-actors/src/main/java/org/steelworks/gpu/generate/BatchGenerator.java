@@ -65,7 +65,7 @@ public final class BatchGenerator implements AutoCloseable {
     public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         if (prompt.length == 0 || prompt.length > spec.maxPositions()) {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
-                    + spec.maxPositions() + ", the model's max_position_embeddings");
+                    + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
         }
         int room = room(spec, prompt.length, request.maxNewTokens());
         AttentionCache cache = decoder.cache(prompt.length + Math.max(0, room - 1));

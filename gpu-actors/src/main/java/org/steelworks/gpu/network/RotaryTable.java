@@ -10,7 +10,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
  * Cosines and sines of the rotary embedding, fp32 [positions, head size], both halves equal:
- * angle = position x theta^(-2 k / head size). The frequency, its power and the angle are rounded to fp32 as in the
+ * angle = position x {@linkplain RotaryFrequencies frequency}. The angle is rounded to fp32 as in the
  * original; cosine and sine are taken by {@link StrictMath}, so every machine has the same table. Grown on demand.
  */
 final class RotaryTable {
@@ -18,7 +18,9 @@ final class RotaryTable {
 
     private final KernelLibrary library;
     private final int headSize;
-    private final double theta;
+    private final float[] frequencies;
+    private final float attentionFactor;
+    private final String maxPositionsKey;
     private final int maxPositions;
     private ByteBuffer cos = AlignedBuffers.allocate(0);
     private ByteBuffer sin = AlignedBuffers.allocate(0);
@@ -27,7 +29,9 @@ final class RotaryTable {
     RotaryTable(KernelLibrary library, ModelSpec spec) {
         this.library = library;
         this.headSize = spec.attention().headSize();
-        this.theta = spec.rope().theta();
+        this.frequencies = RotaryFrequencies.of(spec.rope(), headSize);
+        this.attentionFactor = (float) spec.rope().attentionFactor();
+        this.maxPositionsKey = spec.maxPositionsKey();
         this.maxPositions = spec.maxPositions();
     }
 
@@ -72,8 +76,8 @@ final class RotaryTable {
 
     private void ensure(int needed) {
         if (needed > maxPositions) {
-            throw new IllegalArgumentException("a sequence of " + needed + " positions is longer than"
-                    + " max_position_embeddings " + maxPositions);
+            throw new IllegalArgumentException(
+                    "a sequence of " + needed + " positions is longer than " + maxPositionsKey + " " + maxPositions);
         }
         if (needed <= positions) {
             return;
@@ -82,12 +86,10 @@ final class RotaryTable {
         cos = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
         sin = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
         for (int k = 0; k < headSize / 2; k++) {
-            float exponent = (float) (2 * k) / headSize;
-            float frequency = 1.0f / (float) StrictMath.pow(theta, exponent);
             for (int position = 0; position < count; position++) {
-                float angle = position * frequency;
-                put(cos, position, k, (float) StrictMath.cos(angle));
-                put(sin, position, k, (float) StrictMath.sin(angle));
+                float angle = position * frequencies[k];
+                put(cos, position, k, (float) StrictMath.cos(angle) * attentionFactor);
+                put(sin, position, k, (float) StrictMath.sin(angle) * attentionFactor);
             }
         }
         positions = count;

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
@@ -55,8 +56,13 @@ final class ActivationPlan {
 
     /** Input, h1, qkv, attended values, log-sum-exp, two norms, and the feed-forward part. */
     private long keptByLayer() {
-        long kv = (long) spec.attention().kvHeads() * spec.attention().headSize();
-        long attention = FP32 * (2 * d + spec.attention().heads() + 2) + product * (d + 2 * kv + d);
+        AttentionSpec heads = spec.attention();
+        long attention = FP32 * (2 * d + heads.heads() + 2) + product * 2 * (heads.queryWidth() + heads.kvWidth());
+        if (heads.qkNorm()) {
+            // query and key before their norm, and its factor for each head
+            attention +=
+                    product * (heads.queryWidth() + heads.kvWidth()) + FP32 * (long) (heads.heads() + heads.kvHeads());
+        }
         long plain = spec.feedForward().mlp() == MlpKind.RAW ? 0 : 1;
         boolean dense = plain == 0
                 && (spec.feedForward().kind() == FeedForwardKind.RAW
@@ -103,7 +109,10 @@ final class ActivationPlan {
                         || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V3
                 ? 0
                 : 6 * w + gates;
-        return tokens * Math.max(FP32 * 3 * d + product * (slotted + 3 * d), FP32 * 4 * d + product * 8L * d)
+        return tokens
+                        * Math.max(
+                                FP32 * 3 * d + product * (slotted + 3 * d),
+                                FP32 * 4 * d + product * 8L * spec.attention().queryWidth())
                 + copies(3 * d * w);
     }
 

@@ -132,7 +132,7 @@ final class LogitsCommand implements Callable<Integer> {
         if (length > model.maxPositions()) {
             throw new FormatException(in + ": its sequences have " + length
                     + " tokens, the model reads at most " + model.maxPositions()
-                    + " (max_position_embeddings): shorten them");
+                    + ", its " + model.maxPositionsKey() + ": shorten them");
         }
     }
 

@@ -1,0 +1,35 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/** Dense Qwen3: each query head and key head is normalised, and the head size does not follow from the width. */
+final class Qwen3Family extends ModelFamily {
+    private static final Defaults DEFAULTS = new Defaults(151_936, 22_016, 32, 32_768, -1, -1);
+
+    Qwen3Family() {
+        super("qwen3", "Qwen3ForCausalLM");
+    }
+
+    @Override
+    ModelSpec read(ConfigKeys keys) {
+        Qwen2Family.refuseSlidingWindow(keys);
+        return readShared(keys, DEFAULTS)
+                .family(modelType())
+                .headSize(keys.integer("head_dim", 128))
+                .attentionBias(keys.truth("attention_bias", false) ? AttentionSpec.Bias.ALL : AttentionSpec.Bias.NONE)
+                .qkNorm(true)
+                .build();
+    }
+
+    @Override
+    public ObjectNode write(ModelSpec spec) {
+        return writeShared(spec).put("attention_bias", spec.attention().bias() == AttentionSpec.Bias.ALL);
+    }
+
+    @Override
+    void addExportKeys(ModelSpec spec, ObjectNode config) {
+        Qwen2Family.addNoSlidingWindow(spec, config);
+    }
+}
