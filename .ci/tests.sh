@@ -158,7 +158,7 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
             tail -n 1 "$state/lint.out"
             ;;
         real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
-            -Dsurefire.excludedGroups=goldens "$@" test ;;
+            -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 "$@" test ;;
         long) long_tests "$@" ;;
         fault) fault_tests "$@" ;;
         quick) quick_tests "$@" ;;

@@ -48,7 +48,11 @@ final class JobChanges {
     private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, long now) {
         SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
         if (outcome == null) {
-            Recipe recipe = recipe(submit);
+            Job before = table.all().stream()
+                    .filter(job -> job.dir().equals(submit.dir()))
+                    .reduce((earlier, later) -> later)
+                    .orElse(null);
+            Recipe recipe = recipe(submit, before);
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
             }
@@ -67,8 +71,10 @@ final class JobChanges {
         return new ChangeRule.Change(Job.of(event, 0), event, null);
     }
 
-    private Recipe recipe(JobScheduler.Submit submit) {
-        return recipes.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
+    /** @param job whose run it continues, and whose commits of hub models it keeps; or null */
+    private Recipe recipe(JobScheduler.Submit submit, Job job) {
+        RecipeReader reader = job == null ? recipes : recipes.resuming(job.recipe(), Path.of(job.dir()));
+        return reader.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
     }
 
     /** A recipe without {@code data.template} takes that of the job whose run it continues. */
@@ -81,7 +87,7 @@ final class JobChanges {
 
     private boolean repeats(Job job, JobScheduler.Submit submit) {
         try {
-            return SubmitRule.repeats(job, submit, resuming(recipe(submit), job), settings);
+            return SubmitRule.repeats(job, submit, resuming(recipe(submit, job), job), settings);
         } catch (RecipeException notThatOfAJob) {
             return false;
         }

@@ -12,6 +12,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public interface RunLauncher {
     Behavior<RunCommand> launch(RunRequest request);
 
+    /** Makes the behaviour that downloads a job's hub models and then runs it. */
+    default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {
+        return request.run().get();
+    }
+
     /** Makes the behaviour that changes the data of a job which has no run at present: it answers once and ends. */
     default Behavior<Void> changeData(DataRequest request) {
         return Behaviors.setup(context -> {

@@ -8,10 +8,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
@@ -63,8 +66,10 @@ final class Runs {
         String refusal = resume && job.trains() && !Files.isDirectory(Path.of(job.dir()))
                 ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
                 : "";
+        // after a takeover this node may lack even the configuration of a hub model, so such a recipe is read later
+        List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE, Path.of(job.dir()));
         try {
-            recipe = recipe(job);
+            recipe = models.isEmpty() ? recipe(job) : null;
         } catch (RecipeException e) {
             refusal = e.getMessage();
         }
@@ -80,9 +85,13 @@ final class Runs {
             self.tell(new Updated(id, number, update));
             return Behaviors.same();
         }));
+        Function<Recipe, Behavior<RunCommand>> run = read -> launcher.launch(new RunRequest(
+                id, read, Path.of(job.dir()), resume, job.workers(), fence, updates, self, job.newChapter()));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
-                launcher.launch(new RunRequest(
-                        id, recipe, Path.of(job.dir()), resume, job.workers(), fence, updates, self, job.newChapter())),
+                models.isEmpty()
+                        ? run.apply(recipe)
+                        : launcher.downloadAndLaunch(
+                                new DownloadRequest(models, job.step(), updates, () -> run.apply(recipe(job)))),
                 DispatcherSelector.blocking());
         context.watch(actor);
         actors.put(actor, id);

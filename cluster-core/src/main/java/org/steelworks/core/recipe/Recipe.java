@@ -1,7 +1,10 @@
 package org.steelworks.core.recipe;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.spec.RunSpec;
 
 /**
@@ -18,6 +21,14 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
     public Recipe {
         settings = List.copyOf(settings);
         stages = List.copyOf(stages);
+    }
+
+    /** The hub models that it and its stages name, pinned. Its {@link #spec} has their folders in the cache. */
+    public List<HubUse> hubModels() {
+        return Stream.concat(
+                        settings.stream().map(Setting::hub).filter(Objects::nonNull),
+                        stages.stream().flatMap(stage -> stage.hubModels().stream()))
+                .toList();
     }
 
     /** The text of {@code recipe.resolved.yaml}: the keys written out; reading it gives the same run. */

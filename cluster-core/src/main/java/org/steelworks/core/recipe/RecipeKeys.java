@@ -10,6 +10,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.RecipeKey.Fallback;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
@@ -54,6 +55,10 @@ final class RecipeKeys {
     private static final ValueType NOT_NEGATIVE = new ValueType.Decimal(0, false, Double.POSITIVE_INFINITY);
     private static final ValueType PATH = new ValueType.PathText(false, List.of());
     private static final ValueType PATH_OR_NULL = new ValueType.PathText(true, List.of());
+    private static final ValueType CONFIG = new ValueType.ModelText(false, HubPart.CONFIG);
+    private static final ValueType MODEL = new ValueType.ModelText(false, HubPart.MODEL);
+    private static final ValueType MODEL_OR_NULL = new ValueType.ModelText(true, HubPart.MODEL);
+    private static final ValueType TOKENIZER = new ValueType.ModelText(true, HubPart.TOKENIZER);
 
     /**
      * Keys that resolved texts from before them lack: they are written out only where somebody gave them, so that the same
@@ -125,21 +130,36 @@ final class RecipeKeys {
     private RecipeKeys() {}
 
     private static void model() {
-        key("model.config", PATH, mustBeGiven(), PRETRAINING, "The architecture: a Hugging Face config.json.");
+        key(
+                "model.config",
+                CONFIG,
+                mustBeGiven(),
+                PRETRAINING,
+                "The architecture: a Hugging Face config.json, or a hub name.");
         key(
                 "model.init",
-                PATH_OR_NULL,
+                MODEL_OR_NULL,
                 builtIn(null),
                 PRETRAINING,
-                "Hugging Face folder to start from; null: from the seed.");
+                "Hugging Face folder or hub name to start from; null: from the seed.");
         key(
                 "model.tokenizer",
-                PATH_OR_NULL,
+                TOKENIZER,
                 builtIn(null),
                 PRETRAINING,
-                "Folder of the tokenizer; not needed for shards.");
-        key("model.init", PATH, mustBeGiven(), TUNING, "Hugging Face folder, checkpoint or run to start from.");
-        key("model.tokenizer", PATH_OR_NULL, builtIn(null), TUNING, "Folder of the tokenizer; null: the model's own.");
+                "Folder or hub name of the tokenizer; not needed for shards.");
+        key(
+                "model.init",
+                MODEL,
+                mustBeGiven(),
+                TUNING,
+                "Hugging Face folder, hub name, checkpoint or run to start from.");
+        key(
+                "model.tokenizer",
+                TOKENIZER,
+                builtIn(null),
+                TUNING,
+                "Folder or hub name of the tokenizer; null: the model's own.");
     }
 
     private static void data() {
@@ -237,7 +257,7 @@ final class RecipeKeys {
                 DPO,
                 "Whether log-probabilities are means over tokens, not sums.");
         key("dpo.sft_weight", NOT_NEGATIVE, builtIn(0.0), DPO, "Weight of the chosen answer's own loss.");
-        key("dpo.reference", PATH_OR_NULL, builtIn(null), DPO, "Model to compare with; null: model.init.");
+        key("dpo.reference", MODEL_OR_NULL, builtIn(null), DPO, "Model to compare with; null: model.init.");
         key(
                 "dpo.keep_reference",
                 new ValueType.Switch(),
@@ -447,8 +467,13 @@ final class RecipeKeys {
     }
 
     private static void eval() {
-        key("eval.model", PATH, mustBeGiven(), SCORING, "A model's folder, a checkpoint or a run.");
-        key("eval.tokenizer", PATH_OR_NULL, builtIn(null), SCORING, "Folder of the tokenizer; null: with the model.");
+        key("eval.model", MODEL, mustBeGiven(), SCORING, "A model's folder, a hub name, a checkpoint or a run.");
+        key(
+                "eval.tokenizer",
+                TOKENIZER,
+                builtIn(null),
+                SCORING,
+                "Folder or hub name of the tokenizer; null: with the model.");
         key(
                 "eval.tasks",
                 new ValueType.Texts(),

@@ -9,6 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.steelworks.core.hub.HubModels;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.YamlValue.Place;
@@ -30,7 +33,8 @@ import org.steelworks.core.spec.VerificationSpec;
 /**
  * Reads recipes, the only parser of them. Strict: unknown keys, wrong types, contradictions and keys of another kind of
  * run are refused, all at once, each with place, key, reason and advice. Precedence of values: {@code --set},
- * environment, file, built-in. Relative paths are resolved against the recipe's folder. Thread-safe.
+ * environment, file, built-in. Relative paths are resolved against the recipe's folder. A hub name is pinned to a
+ * commit, and the run gets the folder that its files have in the cache. Thread-safe.
  */
 public final class RecipeReader {
     /** Largest recipe: its text must fit into one message between nodes. */
@@ -45,6 +49,7 @@ public final class RecipeReader {
 
     private final Function<Path, ModelSpec> modelConfigs;
     private final Function<ModelSource, String> templates;
+    private final HubModels hub;
 
     /**
      * Creates a reader.
@@ -62,8 +67,24 @@ public final class RecipeReader {
      * @param templates gives the default of {@code data.template} for a starting model
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
+        this(modelConfigs, templates, HubModels.NONE);
+    }
+
+    private RecipeReader(
+            Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates, HubModels hub) {
         this.modelConfigs = modelConfigs;
         this.templates = templates;
+        this.hub = hub;
+    }
+
+    /** The reader for a run that exists: a hub name without a commit takes that of the run's resolved recipe. */
+    public RecipeReader resuming(String resolvedYaml, Path dir) {
+        return withHub(hub.keeping(hubNames(resolvedYaml, "recipe of the run", dir)));
+    }
+
+    /** The same reader with another source of hub models. */
+    public RecipeReader withHub(HubModels models) {
+        return new RecipeReader(modelConfigs, templates, models);
     }
 
     /**
@@ -91,6 +112,7 @@ public final class RecipeReader {
     private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec before) {
         RecipeValues values = values(root, name, folder, overrides, before != null);
         RunKind kind = values.kind();
+        values.pin(kind, hub, folder);
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
                 switch (kind) {
@@ -130,6 +152,14 @@ public final class RecipeReader {
     }
 
     private Recipe stage(YamlValue stage, String name, Path folder, Overrides overrides, ModelSpec before) {
+        Source source = source(stage, name, folder);
+        return read(source.root(), source.name(), source.folder(), overrides, before);
+    }
+
+    /** The parsed text of a recipe, what messages call it, and the folder of its relative paths. */
+    private record Source(YamlValue root, String name, Path folder) {}
+
+    private static Source source(YamlValue stage, String name, Path folder) {
         YamlValue root = stage;
         String file = name;
         Path place = folder;
@@ -144,7 +174,37 @@ public final class RecipeReader {
                 && fields.fields().get("kind").value() instanceof YamlValue.Scalar word) {
             refuseStage(word);
         }
-        return read(root, file, place, overrides, before);
+        return new Source(root, file, place);
+    }
+
+    /**
+     * The hub names in a recipe and its stages, as they are written. Opens no model and asks no hub.
+     *
+     * @return empty also where the text is refused
+     */
+    public List<HubUse> hubNames(String text, String name, Path folder) {
+        try {
+            return hubNames(new Source(parsed(text, name), name, folder), false);
+        } catch (RecipeException e) {
+            return List.of();
+        }
+    }
+
+    private static List<HubUse> hubNames(Source source, boolean follows) {
+        RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), follows);
+        List<HubUse> uses = values.hubNames(values.kind());
+        boolean trained = false;
+        if (values.get(RecipeKeys.STAGES) instanceof List<?> stages) {
+            for (Object given : stages) {
+                Source stage = source((YamlValue) given, source.name(), source.folder());
+                uses.addAll(hubNames(stage, trained));
+                trained = trained
+                        || values(stage.root(), stage.name(), stage.folder(), Overrides.none(), false)
+                                .kind()
+                                .trains();
+            }
+        }
+        return uses;
     }
 
     private static void refuseStage(YamlValue.Scalar kind) {
@@ -185,8 +245,9 @@ public final class RecipeReader {
      * @throws RecipeException when the text is refused
      */
     public String tokenizer(String resolvedYaml, String name, Path folder) {
-        return values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false)
-                .text("model.tokenizer");
+        Object named = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false)
+                .get("model.tokenizer");
+        return named instanceof HubName pinned ? hub.folder(pinned).toString() : (String) named;
     }
 
     /**
@@ -383,20 +444,25 @@ public final class RecipeReader {
         Path config = Path.of(values.text(key));
         ModelSpec spec = null;
         if (!Files.exists(config) || (key.equals("model.config") && !Files.isRegularFile(config))) {
-            values.contradiction(
+            values.missing(
                     key,
                     "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
                     "Paths count from the recipe's folder");
         } else {
             try {
-                spec = modelConfigs.apply(config);
+                // the weights of a hub model may not be there yet
+                boolean onHub = key.equals(INIT) && values.isOnHub(key);
+                spec = modelConfigs.apply(onHub ? config.resolve("config.json") : config);
                 if (key.equals(INIT)) {
                     checkLength(values, spec);
                 } else {
                     checkAgainstModel(values, spec);
                 }
             } catch (IllegalArgumentException | UncheckedIOException e) {
-                values.contradiction(key, config + ": " + e.getMessage(), "Correct that file");
+                values.contradiction(
+                        key,
+                        config + ": " + e.getMessage(),
+                        values.isOnHub(key) ? "Name another model" : "Correct that file");
             }
         }
         return new ModelSource(config.toString(), spec, values.text(INIT), values.text("model.tokenizer"));

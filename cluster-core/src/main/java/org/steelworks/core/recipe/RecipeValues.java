@@ -3,6 +3,7 @@ package org.steelworks.core.recipe;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +11,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubModels;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.ValueType.WrongValue;
 import org.steelworks.core.recipe.YamlValue.Place;
@@ -27,6 +33,8 @@ final class RecipeValues {
     private final Map<String, Place> keyPlaces = new LinkedHashMap<>();
     private final Map<String, Object> values = new LinkedHashMap<>();
     private final Set<String> open = new HashSet<>();
+    private final Map<String, HubUse> pinned = new HashMap<>();
+    private final Map<String, HubException> notOnHub = new HashMap<>();
     private final String file;
 
     /** {@code file} names the recipe in messages. */
@@ -193,6 +201,59 @@ final class RecipeValues {
         }
     }
 
+    /** The keys whose values are hub names, until {@link #pin} replaces those. */
+    List<HubUse> hubNames(RunKind kind) {
+        List<HubUse> uses = new ArrayList<>();
+        for (RecipeKey key : RecipeKeys.all()) {
+            if (key.kinds().contains(kind) && values.get(key.path()) instanceof HubName name) {
+                uses.add(new HubUse(key.path(), name, ((ValueType.ModelText) key.type()).part()));
+            }
+        }
+        return uses;
+    }
+
+    /** Replaces each hub name by its folder in the cache. A name that is not on the hub is a path that is not there yet. */
+    void pin(RunKind kind, HubModels hub, Path folder) {
+        Map<HubName, HubName> commits = new HashMap<>();
+        for (HubUse use : hubNames(kind)) {
+            try {
+                // two keys with one name get one commit, even if the branch moves meanwhile
+                HubName name = hub.pin(new HubUse(use.key(), commits.getOrDefault(use.name(), use.name()), use.part()));
+                commits.put(use.name(), name);
+                pinned.put(use.key(), new HubUse(use.key(), name, use.part()));
+                Path files = hub.folder(name);
+                values.put(use.key(), (use.part() == HubPart.CONFIG ? files.resolve("config.json") : files).toString());
+            } catch (HubException e) {
+                if (e.mayBePath(use.name())) {
+                    notOnHub.put(use.key(), e);
+                    values.put(
+                            use.key(),
+                            folder.resolve(use.name().toString())
+                                    .toAbsolutePath()
+                                    .normalize()
+                                    .toString());
+                } else {
+                    contradiction(use.key(), use.name() + ": " + e.reason(), e.hint());
+                }
+            }
+        }
+        refuseIfWrong();
+    }
+
+    /** Whether the value of a key is the folder of a hub model. */
+    boolean isOnHub(String key) {
+        return pinned.containsKey(key);
+    }
+
+    /** A problem with a path at which nothing is. */
+    void missing(String key, String what, String hint) {
+        HubException hub = notOnHub.get(key);
+        contradiction(
+                key,
+                hub == null ? what : what + ", and " + hub.reason(),
+                hub == null ? hint : hint + ". " + hub.hint());
+    }
+
     /** Sets a derived value unless the recipe gave one. */
     void derive(String path, Object value) {
         values.putIfAbsent(path, value);
@@ -249,7 +310,9 @@ final class RecipeValues {
             if (key.kinds().contains(kind)
                     && !open.contains(key.path())
                     && !key.path().equals(RecipeKeys.STAGES)) {
-                settings.add(new Setting(key.path(), key.type().write(values.get(key.path())), origin(key)));
+                HubUse hub = pinned.get(key.path());
+                String text = key.type().write(hub == null ? values.get(key.path()) : hub.name());
+                settings.add(new Setting(key.path(), text, origin(key), hub, notOnHub.get(key.path())));
             }
         }
         return Collections.unmodifiableList(settings);

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.YamlValue.Place;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.spec.ClusterSpec;
@@ -227,6 +229,33 @@ sealed interface ValueType {
                 schema.put("type", "string");
             }
             return schema;
+        }
+    }
+
+    /** A path, or else a {@link HubName}, of which {@code part} is needed. */
+    record ModelText(boolean nullable, HubPart part) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            Object path = new PathText(nullable, List.of()).read(value, folder);
+            HubName name = path == null
+                    ? null
+                    : HubName.unlessLocal(scalar(value), folder).orElse(null);
+            return name == null ? path : name;
+        }
+
+        @Override
+        public String allowed() {
+            return "a path" + (nullable ? ", a hub name or null" : " or a hub name");
+        }
+
+        @Override
+        public String write(Object value) {
+            return value == null ? "null" : quoted(value.toString());
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return new PathText(nullable, List.of()).schema();
         }
     }
 

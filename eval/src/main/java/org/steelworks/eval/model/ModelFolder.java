@@ -14,6 +14,7 @@ import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -72,8 +73,9 @@ public final class ModelFolder implements Closeable {
         Path folder = path.toAbsolutePath().normalize();
         if (Files.isRegularFile(folder.resolve("config.json"))) {
             ModelImport model = ModelImport.open(folder);
-            String origin = "weights of " + folder.getFileName();
-            return new ModelFolder(path.toString(), origin, null, model.spec(), model, List.of(folder), List.of());
+            String origin = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
+            return new ModelFolder(
+                    nameOf(folder, path.toString()), origin, null, model.spec(), model, List.of(folder), List.of());
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
         CheckpointFolder checkpoint = found.checkpoint();
@@ -86,6 +88,11 @@ public final class ModelFolder implements Closeable {
                 new CheckpointWeights(checkpoint),
                 placesAround(folder),
                 found.passedOver());
+    }
+
+    /** {@code owner/name@commit} for the folder of a hub model, and {@code otherwise} for any other. */
+    public static String nameOf(Path folder, String otherwise) {
+        return HubName.ofSnapshot(folder).map(HubName::toString).orElse(otherwise);
     }
 
     /** A run keeps its tokenizer in {@code tokenizer}; the path may be the run, its checkpoints, or one of them. */

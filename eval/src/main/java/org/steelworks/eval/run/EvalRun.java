@@ -18,6 +18,7 @@ import java.util.function.BooleanSupplier;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.model.ModelFolder;
 import org.steelworks.eval.result.ResultsJson;
 import org.steelworks.eval.result.ResultsWriter;
 import org.steelworks.eval.score.ScoreReport;
@@ -218,7 +219,8 @@ public final class EvalRun {
             task.getKey().part().ifPresent(part -> parts.put(score, part));
         }
         List<TaskScore.Group> groups = ExamGroups.of(parts);
-        ResultsWriter writer = ResultsWriter.of(spec.out(), spec.model().toString(), clock);
+        String name = ModelFolder.nameOf(spec.model(), spec.model().toString());
+        ResultsWriter writer = ResultsWriter.of(spec.out(), name, clock);
         List<Path> files = new ArrayList<>();
         for (Map.Entry<TaskRun, List<ObjectNode>> task : samples.entrySet()) {
             files.add(writer.samples(task.getKey().name(), task.getValue()));
@@ -230,7 +232,7 @@ public final class EvalRun {
                     + writer.handIn(answers.getKey(), answers.getValue()));
         }
         double seconds = (clock.millis() - began) / 1000.0;
-        ResultsJson json = new ResultsJson(spec.model().toString(), arguments(model), began, seconds);
+        ResultsJson json = new ResultsJson(name, arguments(model), began, seconds);
         Path results = writer.results(json.of(scores, groups, settings));
         return new ScoreReport(model.name(), scores, groups, results, files, resumed, notes, seconds);
     }

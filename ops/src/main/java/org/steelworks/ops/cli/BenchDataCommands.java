@@ -72,7 +72,8 @@ final class BenchDataCommands {
                 names = "--tokenizer",
                 paramLabel = "DIR",
                 required = true,
-                description = "Folder of the tokenizer, with tokenizer.json.")
+                converter = HubArguments.Tokenizer.class,
+                description = "Folder or hub name of the tokenizer, with tokenizer.json.")
         private Path tokenizer;
     }
 

@@ -41,10 +41,14 @@ final class ChatCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(paramLabel = "MODEL", description = "Model folder, checkpoint or run.")
+    @Parameters(paramLabel = "MODEL", converter = HubArguments.Model.class, description = HubArguments.MODEL)
     private Path model;
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Tokenizer (default: the one with the model).")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
     private Path tokenizer;
 
     @Option(names = "--system", paramLabel = "TEXT", description = "System message.")

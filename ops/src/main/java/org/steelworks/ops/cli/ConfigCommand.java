@@ -64,7 +64,7 @@ final class ConfigCommand implements Runnable {
         int result = 0;
         for (Path recipe : recipes) {
             try {
-                Recipe read = RecipeOptions.read(recipe, sets == null ? new ArrayList<>() : sets);
+                Recipe read = RecipeOptions.read(spec, recipe, sets == null ? new ArrayList<>() : sets, null);
                 spec.commandLine().getOut().println(recipe + ": ok");
                 RecipeFiles.missing(read)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));

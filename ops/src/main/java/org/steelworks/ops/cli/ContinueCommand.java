@@ -12,7 +12,6 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.FolderRecipe;
 import org.steelworks.ops.run.RunFolder;
-import org.steelworks.ops.run.RunRecipes;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -72,13 +71,15 @@ final class ContinueCommand implements Callable<Integer> {
         List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
         overrides.addAll(training.overrides());
         Recipe recipe = read(recorded, overrides);
+        HubRecipes.download(spec, recipe);
         FolderRecipe.replace(folder, longer.resolvedYaml());
         return training.run(spec, recipe, recorded.toString(), folder);
     }
 
     /** The record alone counts: a variable that is set today was not the run's. */
-    private static Recipe read(Path recorded, List<String> overrides) {
-        return RecipeOptions.training(RunRecipes.reader().read(recorded, new Overrides(overrides, Map.of())), recorded);
+    private Recipe read(Path recorded, List<String> overrides) {
+        return RecipeOptions.training(
+                HubRecipes.read(spec, recorded, new Overrides(overrides, Map.of()), null), recorded);
     }
 
     private static void requireFinished(Path folder, Path recorded, long steps) throws IOException {

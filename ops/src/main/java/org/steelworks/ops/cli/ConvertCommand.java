@@ -65,6 +65,7 @@ final class ConvertCommand implements Callable<Integer> {
     @Option(
             names = "--tokenizer",
             paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
             description = "Counts the tokens of infinity-instruct, of which short conversations are kept.")
     private Path tokenizer;
 

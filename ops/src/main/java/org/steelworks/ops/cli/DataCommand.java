@@ -11,8 +11,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.example.ExampleCounts;
 import org.steelworks.data.example.ExampleView;
@@ -43,6 +46,8 @@ import picocli.CommandLine.Spec;
 final class DataCommand implements Runnable {
     private static final String NUMBER = "[0-9]+";
 
+    private static final String QUICKSTART_RUN = "quickstart/run";
+
     @Spec
     private CommandSpec spec;
 
@@ -70,13 +75,15 @@ final class DataCommand implements Runnable {
                     int count,
             @Option(names = "--json", description = "Print all examples as lines of JSON.") boolean json)
             throws IOException {
-        RunSpec run = recipe.read().spec();
+        Recipe read = recipe.read();
+        RunSpec run = read.spec();
         if (!run.kind().tunes()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     recipe.file() + " is of kind " + run.kind().key()
                             + ", which has no examples; name a recipe of kind sft, dpo or grpo");
         }
+        HubRecipes.downloadTokenizer(spec, read);
         RowsRequest request = TuningExamples.request(run);
         ExampleView view = new ExampleView(request);
         PrintWriter out = spec.commandLine().getOut();
@@ -167,12 +174,14 @@ final class DataCommand implements Runnable {
             @Option(
                             names = "--model",
                             paramLabel = "M",
-                            defaultValue = "quickstart/run",
-                            description = "What to begin with (default: ${DEFAULT-VALUE}).")
+                            defaultValue = QUICKSTART_RUN,
+                            description = "Folder or hub name of the model to begin with (default: ${DEFAULT-VALUE}).")
                     Path model,
             @Parameters(paramLabel = "D", description = "Folder for them; made where it is not there.") Path dir)
             throws IOException {
-        ExampleFolder.write(dir, model).forEach(spec.commandLine().getOut()::println);
+        Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.onHub(model);
+        List<Path> written = name.isPresent() ? ExampleFolder.write(dir, name.get()) : ExampleFolder.write(dir, model);
+        written.forEach(spec.commandLine().getOut()::println);
         return 0;
     }
 

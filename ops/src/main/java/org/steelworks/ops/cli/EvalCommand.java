@@ -42,10 +42,14 @@ final class EvalCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--model", paramLabel = "D", description = "Model folder, checkpoint or run.")
+    @Option(names = "--model", paramLabel = "D", converter = HubArguments.Model.class, description = HubArguments.MODEL)
     private Path model;
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Tokenizer (default: the one with the model).")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
     private Path tokenizer;
 
     @Option(

@@ -39,7 +39,8 @@ final class ExportCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "CHECKPOINT",
-            description = "A checkpoint, or a run's folder, of which the newest sound one is taken.")
+            converter = HubArguments.Model.class,
+            description = "A checkpoint, a hub name, or a run's folder, of which the newest sound checkpoint is taken.")
     private Path checkpoint;
 
     @Option(names = "--out", required = true, paramLabel = "D", description = "Folder to create.")
@@ -48,7 +49,11 @@ final class ExportCommand implements Callable<Integer> {
     @Option(names = "--dtype", paramLabel = "TYPE", description = "float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Tokenizer (default: the run's).")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the run's).")
     private Path tokenizer;
 
     @Option(

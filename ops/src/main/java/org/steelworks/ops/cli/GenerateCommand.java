@@ -42,10 +42,19 @@ final class GenerateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--model", required = true, paramLabel = "D", description = "Model folder, checkpoint or run.")
+    @Option(
+            names = "--model",
+            required = true,
+            paramLabel = "D",
+            converter = HubArguments.Model.class,
+            description = HubArguments.MODEL)
     private Path model;
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Tokenizer (default: the one with the model).")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
     private Path tokenizer;
 
     @ArgGroup(multiplicity = "1")

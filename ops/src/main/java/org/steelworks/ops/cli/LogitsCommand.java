@@ -50,7 +50,12 @@ final class LogitsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--model", required = true, paramLabel = "D", description = "Model folder, checkpoint or run.")
+    @Option(
+            names = "--model",
+            required = true,
+            paramLabel = "D",
+            converter = HubArguments.Model.class,
+            description = HubArguments.MODEL)
     private Path model;
 
     @Option(names = "--in", required = true, paramLabel = "F", description = "Safetensors file with the tokens.")

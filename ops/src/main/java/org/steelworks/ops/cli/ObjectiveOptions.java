@@ -40,6 +40,7 @@ final class ObjectiveOptions {
     @Option(
             names = "--reference",
             paramLabel = "D",
+            converter = HubArguments.Model.class,
             description = "Model that dpo and grpo compare with (default: the model itself).")
     private Path reference;
 

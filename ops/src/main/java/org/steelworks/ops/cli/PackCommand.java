@@ -45,7 +45,11 @@ final class PackCommand implements Callable<Integer> {
     @Option(names = "--in", arity = "1..*", paramLabel = "PATH", description = "Files and folders of *.jsonl.")
     private List<Path> in = new ArrayList<>();
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Folder of the tokenizer.")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = HubArguments.TOKENIZER)
     private Path tokenizer;
 
     @Option(names = "--out", paramLabel = "D", description = "Folder for the token files and their index.")
@@ -153,7 +157,11 @@ final class PackCommand implements Callable<Integer> {
             @Parameters(paramLabel = "F", description = "Token file (*.bin).") Path file,
             @Option(names = "--block", paramLabel = "N", description = "Tokens of a block (default: the index's).")
                     Integer length,
-            @Option(names = "--tokenizer", paramLabel = "DIR", description = "Decodes (default: the one beside F).")
+            @Option(
+                            names = "--tokenizer",
+                            paramLabel = "DIR",
+                            converter = HubArguments.Tokenizer.class,
+                            description = "Decodes (default: the one beside F).")
                     Path words,
             @Option(names = "--first", defaultValue = "0", paramLabel = "B", description = "First block to show.")
                     long first,

@@ -86,7 +86,7 @@ final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Recipe read = recipe.read();
+        Recipe read = recipe.read(dir);
         RunSpec run = read.spec();
         if (!run.kind().trains()) {
             throw new CommandFailure(

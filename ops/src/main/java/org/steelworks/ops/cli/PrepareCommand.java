@@ -112,7 +112,7 @@ final class PrepareCommand implements Callable<Integer> {
                 throw new CommandFailure(
                         CommandFailure.USAGE, "give either RECIPE or --in with --recipe: RECIPE names both already");
             }
-            Recipe read = RecipeOptions.read(recipe, sets);
+            Recipe read = RecipeOptions.read(spec, recipe, sets, null);
             if (read.spec().kind() != RunKind.PREPARE) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,

@@ -11,11 +11,16 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.pipeline.PipelineStages;
 import org.steelworks.ops.run.FolderRecipe;
 import org.steelworks.ops.run.RunRecipes;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** A recipe file and what stands above it. */
 final class RecipeOptions {
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
     @Parameters(index = "0", paramLabel = "RECIPE", description = "Recipe file (YAML).")
     private Path recipe;
 
@@ -27,7 +32,12 @@ final class RecipeOptions {
     }
 
     Recipe read() {
-        return read(recipe, sets);
+        return read(null);
+    }
+
+    /** @param dir a folder whose run, if it has one, keeps the commits of its hub models; or null */
+    Recipe read(Path dir) {
+        return read(command, recipe, sets, dir);
     }
 
     /**
@@ -57,12 +67,12 @@ final class RecipeOptions {
         return FolderRecipe.resuming(new Recipe(recipe.spec(), recipe.settings(), stages), dir, RunRecipes.reader());
     }
 
-    /** Reads a recipe file with options and environment above it. */
-    static Recipe read(Path file, List<String> sets) {
+    /** Reads a recipe file with options and environment above it; {@code dir} is as for {@link #read(Path)}. */
+    static Recipe read(CommandSpec command, Path file, List<String> sets, Path dir) {
         if (!Files.exists(file)) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND, "recipe " + file + ": there is no such file; check the path");
         }
-        return RunRecipes.reader().read(file, new Overrides(sets, System.getenv()));
+        return HubRecipes.read(command, file, new Overrides(sets, System.getenv()), dir);
     }
 }

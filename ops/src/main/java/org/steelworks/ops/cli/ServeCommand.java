@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.steelworks.core.hub.HubPart;
 import org.steelworks.ops.http.HttpSettings;
 import org.steelworks.ops.serve.ServeSystemSettings;
 import org.steelworks.ops.serve.Serving;
@@ -41,13 +42,18 @@ final class ServeCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..*",
             paramLabel = "MODEL",
-            description = "Model folder, checkpoint or run; NAME=MODEL gives it a name.")
+            description =
+                    "Model folder, checkpoint, run or hub name (owner/name[@revision]); NAME=MODEL gives it a name.")
     private List<String> models = List.of();
 
     @Option(names = "--model", paramLabel = "MODEL", description = "The same; may be repeated.")
     private List<String> more = List.of();
 
-    @Option(names = "--tokenizer", paramLabel = "DIR", description = "Tokenizer (default: the one with each model).")
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with each model).")
     private Path tokenizer;
 
     @Option(
@@ -104,8 +110,9 @@ final class ServeCommand implements Callable<Integer> {
         if (all.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
         }
-        Serving.Options options =
-                new Serving.Options(all, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting);
+        List<String> local = all.stream().map(this::local).toList();
+        Serving.Options options = new Serving.Options(
+                local, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting);
         CompletableFuture<Integer> end = EndSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
@@ -121,6 +128,14 @@ final class ServeCommand implements Callable<Integer> {
             err.println("Ending; answers in work are finished first.");
             return exitCode;
         }
+    }
+
+    /** A hub model is downloaded now, and is served under its hub name unless it is given another. */
+    private String local(String model) {
+        int equals = model.indexOf('=');
+        Path given = Path.of(model.substring(equals + 1));
+        Path folder = HubArguments.local(spec, given, HubPart.MODEL);
+        return folder.equals(given) ? model : (equals > 0 ? model.substring(0, equals) : given) + "=" + folder;
     }
 
     private Optional<String> key() throws IOException {

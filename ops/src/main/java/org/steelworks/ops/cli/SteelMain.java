@@ -24,6 +24,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
         footer = {
             "",
             "steel test [--goldens DIR] runs all tests of the project.",
+            "A model or tokenizer may be a hub name, owner/name[@revision]. It is downloaded once, into the cache of"
+                    + " huggingface_hub; HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE apply.",
             "steel COMMAND --help tells more about a command.",
             "Exit codes: 0 done, 1 failed, 2 usage or recipe, 3 cluster unreachable, 4 not found, 5 unauthorised,"
                     + " 130 interrupted."
@@ -83,6 +85,7 @@ public final class SteelMain implements Runnable {
         line.setOut(streams.out()).setErr(streams.err());
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpAutoWidth(true);
+        line.setExecutionStrategy(HubArguments::execute);
         line.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         line.setParameterExceptionHandler(SteelMain::reportUsage);
         line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);

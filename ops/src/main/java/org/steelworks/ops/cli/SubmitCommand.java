@@ -62,7 +62,8 @@ final class SubmitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(), dir);
+        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
+        HubRecipes.warnOfMissing(spec, read);
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("recipe", read.resolvedYaml());
         body.put("name", name != null ? name : stem(recipe.file()));

@@ -25,7 +25,12 @@ final class TokenizeCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--tokenizer", required = true, paramLabel = "DIR", description = "Folder of the tokenizer.")
+    @Option(
+            names = "--tokenizer",
+            required = true,
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = HubArguments.TOKENIZER)
     private Path tokenizer;
 
     @Option(names = "--decode", description = "From ids to text; special tokens stand as their text.")

@@ -139,8 +139,16 @@ final class TokenizerCommand implements Runnable {
                     "Show a tokenizer's size and special tokens, and with --in how many characters a token holds.",
             mixinStandardHelpOptions = true)
     int show(
-            @Parameters(paramLabel = "D", description = "Folder of the tokenizer.") Path folder,
-            @Option(names = "--beside", paramLabel = "D2", description = "Another tokenizer to compare with.")
+            @Parameters(
+                            paramLabel = "D",
+                            converter = HubArguments.Tokenizer.class,
+                            description = HubArguments.TOKENIZER)
+                    Path folder,
+            @Option(
+                            names = "--beside",
+                            paramLabel = "D2",
+                            converter = HubArguments.Tokenizer.class,
+                            description = "Another tokenizer to compare with.")
                     Path beside,
             @Option(
                             names = "--in",

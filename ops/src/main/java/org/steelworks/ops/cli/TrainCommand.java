@@ -41,16 +41,18 @@ final class TrainCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Path folder = dir.toAbsolutePath().normalize();
-        Recipe read = RecipeOptions.read(recipe, sets);
+        Recipe read = RecipeOptions.read(spec, recipe, sets, folder);
         if (read.spec().kind() == RunKind.PIPELINE) {
             PipelineStages stages = new PipelineStages(RecipeOptions.resuming(read, folder), folder);
             requireNew(stages.folder(0));
+            HubRecipes.download(spec, read);
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
         }
         List<String> overrides = new ArrayList<>(sets);
         overrides.addAll(training.overrides());
-        Recipe ours = RecipeOptions.training(RecipeOptions.read(recipe, overrides), recipe);
+        Recipe ours = RecipeOptions.training(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
         requireNew(folder);
+        HubRecipes.download(spec, ours);
         return training.run(spec, RecipeOptions.resuming(ours, folder), recipe.toString(), folder);
     }
 

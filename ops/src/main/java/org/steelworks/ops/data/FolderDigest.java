@@ -11,6 +11,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.ops.hub.RepositoryFiles;
 
 /** Digest of what a model folder says: its weights and configuration by name and content, wherever it lies. */
 final class FolderDigest {
@@ -27,6 +29,13 @@ final class FolderDigest {
         try (Stream<Path> names = Files.list(folder)) {
             files = names.filter(FolderDigest::counts).sorted().toList();
         }
+        if (HubName.ofSnapshot(folder).isPresent() && files.stream().anyMatch(Files::isSymbolicLink)) {
+            // another tool may add weights of another format to the snapshot at any time
+            List<String> weights = RepositoryFiles.weights(folder);
+            files = files.stream()
+                    .filter(file -> isModel(file.getFileName().toString(), weights))
+                    .toList();
+        }
         if (files.isEmpty()) {
             throw new IOException("model.init " + folder + " holds no safetensors file and no config.json");
         }
@@ -38,6 +47,10 @@ final class FolderDigest {
             }
         }
         return HexFormat.of().formatHex(sha256.digest());
+    }
+
+    private static boolean isModel(String name, List<String> weights) {
+        return weights.contains(name) || name.equals(RepositoryFiles.CONFIG) || name.equals(RepositoryFiles.INDEX);
     }
 
     private static boolean counts(Path file) {

@@ -8,14 +8,17 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.model.ModelFolder;
+import org.steelworks.ops.hub.Hub;
+import org.steelworks.ops.hub.HubSettings;
 
 /** Recipes whose model configurations lie on this machine, next to them or where they say. */
 public final class RunRecipes {
     private RunRecipes() {}
 
-    /** A reader of them. It blocks on the disk. */
+    /** A reader of them. It blocks on the disk, and finds hub models only in the cache. */
     public static RecipeReader reader() {
-        return new RecipeReader(RunRecipes::modelConfig, StartingModel::defaultTemplate);
+        return new RecipeReader(RunRecipes::modelConfig, StartingModel::defaultTemplate)
+                .withHub(Hub.cacheOnly(HubSettings.ofProcess()));
     }
 
     /** @param file a configuration, or the folder of a model, checkpoint or run */

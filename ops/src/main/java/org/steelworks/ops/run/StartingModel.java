@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.data.example.TemplateRule;
@@ -12,6 +14,7 @@ import org.steelworks.data.tokens.ChatTemplateText;
 import org.steelworks.data.tokens.InvalidTokenizer;
 import org.steelworks.eval.model.ModelFolder;
 import org.steelworks.eval.model.TrainedPrompt;
+import org.steelworks.ops.hub.RepositoryFiles;
 
 /**
  * The model that a fine-tuning run begins with. Blocks on the disk.
@@ -25,7 +28,13 @@ public record StartingModel(
     /** Reads what lies with the weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
-        try (ModelFolder folder = ModelFolder.open(Path.of(model.init()))) {
+        Path init = Path.of(model.init());
+        if (HubName.ofSnapshot(init).isPresent() && !RepositoryFiles.usable(init, HubPart.MODEL)) {
+            // recipes are read, and examples shown, before the weights of a hub model are downloaded
+            Path tokenizer = named == null ? init : named;
+            return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
+        }
+        try (ModelFolder folder = ModelFolder.open(init)) {
             Path tokenizer = Optional.ofNullable(named)
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer("model.init " + model.init()

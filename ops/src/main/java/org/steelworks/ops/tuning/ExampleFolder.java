@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.hub.HubName;
 import org.steelworks.data.corpus.ChatExamples;
 import org.steelworks.data.corpus.QuickstartCorpus;
 
@@ -25,6 +26,18 @@ public final class ExampleFolder {
      * @throws FileAlreadyExistsException where one of them is there, maybe changed
      */
     public static List<Path> write(Path dir, Path model) throws IOException {
+        Path start = dir.toAbsolutePath()
+                .normalize()
+                .relativize(model.toAbsolutePath().normalize());
+        return written(dir, start.toString());
+    }
+
+    /** The same for a model on a hub. */
+    public static List<Path> write(Path dir, HubName model) throws IOException {
+        return written(dir, model.toString());
+    }
+
+    private static List<Path> written(Path dir, String start) throws IOException {
         List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
         for (Path recipe : recipes) {
             if (Files.exists(recipe)) {
@@ -33,12 +46,9 @@ public final class ExampleFolder {
         }
         Files.createDirectories(dir);
         ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
-        Path start = dir.toAbsolutePath()
-                .normalize()
-                .relativize(model.toAbsolutePath().normalize());
         List<Path> written = new ArrayList<>();
         for (Path recipe : recipes) {
-            Files.writeString(recipe, text(recipe.getFileName().toString()).replace("@MODEL@", start.toString()));
+            Files.writeString(recipe, text(recipe.getFileName().toString()).replace("@MODEL@", start));
             written.add(recipe);
         }
         return written;

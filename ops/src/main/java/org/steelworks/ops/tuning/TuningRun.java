@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -139,7 +141,21 @@ public final class TuningRun {
                 spec.data().sequenceLength(),
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), made.rows().samples());
-        return spec.withRows(made.start(), made.tokenizer(), data, made.rows().sampleLength(), steps);
+        return spec.withRows(
+                here(made.start(), spec),
+                here(made.tokenizer(), spec),
+                data,
+                made.rows().sampleLength(),
+                steps);
+    }
+
+    /** The recorded folder of a hub model moves with the cache, such as to another control node. */
+    private static String here(String recorded, RunSpec spec) {
+        Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
+        return Stream.of(spec.model().init(), spec.model().tokenizer())
+                .filter(now -> now != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(now))))
+                .findFirst()
+                .orElse(recorded);
     }
 
     private static List<ShardSource> sources(Path folder, List<RowsReport.RowSet> sets) {

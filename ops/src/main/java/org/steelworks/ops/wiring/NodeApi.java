@@ -31,6 +31,9 @@ import org.steelworks.ops.http.RecipeCheck;
 import org.steelworks.ops.http.Router;
 import org.steelworks.ops.http.RunCurves;
 import org.steelworks.ops.http.Tokens;
+import org.steelworks.ops.hub.Hub;
+import org.steelworks.ops.hub.HubProgress;
+import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.run.RunRecipes;
 import org.steelworks.ops.status.ClusterStateSource;
@@ -137,14 +140,20 @@ final class NodeApi {
         boolean others = NodeFeed.joinable(settings);
         MissingFilesRule rule = new MissingFilesRule(
                 settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
-        RecipeReader recipes = RunRecipes.reader();
-        return (text, name, folder) -> {
+        RecipeReader recipes = RunRecipes.reader().withHub(new Hub(HubSettings.ofProcess(), HubProgress.NONE));
+        RecipeCheck.Found nothing = new RecipeCheck.Found(List.of(), List.of());
+        RecipeCheck check = (text, name, folder) -> {
             try {
                 return rule.decide(
                         RecipeFiles.missing(recipes.read(text, name, folder, Overrides.none()), copies::here));
             } catch (RecipeException e) {
-                return new RecipeCheck.Found(List.of(), List.of());
+                return nothing;
             }
         };
+        return (text, name, folder) -> recipes.hubNames(text, name, folder).isEmpty()
+                ? check.look(text, name, folder)
+                : HubLookups.within(HubLookups.ANSWER_WITHIN, () -> check.look(text, name, folder))
+                        .join()
+                        .orElse(nothing);
     }
 }

@@ -22,6 +22,7 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.data.actor.RunFeeder;
 import org.steelworks.ops.evaluation.EvalHost;
 import org.steelworks.ops.http.Tokens;
+import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.JobMeters;
 import org.steelworks.ops.metrics.LetterCounter;
 import org.steelworks.ops.metrics.Meters;
@@ -133,7 +134,10 @@ record NodeGuardian(
                         clock,
                         // jobs of this process's own life go on when its scheduler starts again
                         () -> holdsJobs.getAndSet(false),
-                        scheduling -> health.watched(JobScheduler.Command.class, "job scheduler", scheduling)),
+                        scheduling -> health.watched(
+                                JobScheduler.Command.class,
+                                "job scheduler",
+                                HubLookups.before(scheduling, HubSettings.ofProcess(), HubLookups.ANSWER_WITHIN))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
         if (settings.roles().contains("data")) {
             context.spawn(JoinedNode.unitHost(config, health), "unit-host");

@@ -5,8 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.HubException;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.recipe.Setting;
@@ -96,7 +98,21 @@ public final class RecipeFiles {
 
     private void folder(String key, String path) {
         if (path != null && !Files.exists(Path.of(path))) {
-            add(key, key, "there is no " + path, "Correct the path", false);
+            Optional<Setting> setting = recipe.settings().stream()
+                    .filter(one -> one.key().equals(key))
+                    .findFirst();
+            // a hub model is downloaded when its run starts
+            if (setting.map(Setting::hub).isEmpty()) {
+                Optional<HubException> hub = setting.map(Setting::notOnHub);
+                String what = "there is no " + path
+                        + hub.map(e -> ", and " + e.reason()).orElse("");
+                add(
+                        key,
+                        key,
+                        what,
+                        "Correct the path" + hub.map(e -> ". " + e.hint()).orElse(""),
+                        false);
+            }
         }
     }
 

@@ -2,12 +2,14 @@ package org.steelworks.ops.wiring;
 
 import org.apache.pekko.actor.typed.Behavior;
 import org.steelworks.core.job.DataRequest;
+import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.ops.data.StoppedRunData;
 import org.steelworks.ops.evaluation.EvalJob;
 import org.steelworks.ops.evaluation.VerifyJob;
+import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.pipeline.PipelineJob;
 import org.steelworks.ops.prepare.CleaningJob;
 
@@ -28,6 +30,11 @@ final class RunDirector implements RunLauncher {
             case PIPELINE -> PipelineJob.launch(request, surroundings.watcher(), surroundings.clock());
             case PREPARE -> CleaningJob.launch(request, surroundings.watcher(), surroundings.clock());
         };
+    }
+
+    @Override
+    public Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {
+        return DownloadingRun.launch(request, HubSettings.ofProcess());
     }
 
     @Override

@@ -1,0 +1,65 @@
+package org.steelworks.core.hub;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A model on a hub, written {@code owner/name[@revision]}. A parsed name is safe as a part of a path or of a URL's path.
+ *
+ * @param repository {@code owner/name}
+ * @param revision a branch, tag or commit; empty where none was given
+ */
+public record HubName(String repository, String revision) {
+    private static final String PART = "\\w[\\w.-]{0,95}";
+    private static final Pattern NAME =
+            Pattern.compile("(" + PART + "/" + PART + ")(?:@(" + PART + "(?:/" + PART + "){0,7}))?");
+    /** Hubs forbid the first two. The others are names of files. */
+    private static final Pattern NO_REPOSITORY = Pattern.compile("--|\\.\\.|\\.(json|ya?ml|safetensors)$");
+
+    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
+    private static final Pattern SNAPSHOT = Pattern.compile(".*/models--([^/]+?)--([^/]+)/snapshots/([0-9a-f]{40})");
+
+    /** The name that a text spells; empty where it has another form. */
+    public static Optional<HubName> parse(String text) {
+        Matcher name = NAME.matcher(text);
+        return name.matches() && !NO_REPOSITORY.matcher(name.group(1)).find()
+                ? Optional.of(new HubName(name.group(1), name.group(2) == null ? "" : name.group(2)))
+                : Optional.empty();
+    }
+
+    /** The same, but empty where {@code folder} has a file or folder of that name: a local model wins. */
+    public static Optional<HubName> unlessLocal(String text, Path folder) {
+        return parse(text).filter(name -> !Files.exists(folder.resolve(text)));
+    }
+
+    /** The model and commit that a snapshot folder of a cache holds; empty for any other path. */
+    public static Optional<HubName> ofSnapshot(Path folder) {
+        Matcher snapshot = SNAPSHOT.matcher(folder.toString());
+        return snapshot.matches()
+                ? parse(snapshot.group(1) + "/" + snapshot.group(2) + "@" + snapshot.group(3))
+                : Optional.empty();
+    }
+
+    /** Whether the revision is a full commit hash, so that the files never change. */
+    public boolean pinned() {
+        return COMMIT.matcher(revision).matches();
+    }
+
+    /** The revision to ask the hub for. */
+    public String revisionOrMain() {
+        return revision.isEmpty() ? "main" : revision;
+    }
+
+    /** The same repository at a commit. */
+    public HubName at(String commit) {
+        return new HubName(repository, commit);
+    }
+
+    @Override
+    public String toString() {
+        return revision.isEmpty() ? repository : repository + "@" + revision;
+    }
+}

@@ -1,0 +1,21 @@
+package org.steelworks.core.hub;
+
+import java.util.List;
+
+/**
+ * A recipe key whose value is a hub name.
+ *
+ * @param key dotted, such as {@code model.init}
+ * @param part what the run needs of the repository
+ */
+public record HubUse(String key, HubName name, HubPart part) {
+    /** This use with the commit that a run recorded for the same key and repository, unless it names a commit itself. */
+    HubUse asRecorded(List<HubUse> recorded) {
+        return recorded.stream()
+                .filter(run -> !name.pinned()
+                        && run.key.equals(key)
+                        && run.name.repository().equals(name.repository()))
+                .findFirst()
+                .orElse(this);
+    }
+}

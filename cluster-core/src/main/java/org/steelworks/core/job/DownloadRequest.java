@@ -1,0 +1,18 @@
+package org.steelworks.core.job;
+
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.steelworks.core.hub.HubUse;
+
+/**
+ * A run that starts once its hub models are on this node.
+ *
+ * @param models pinned
+ * @param step that the job has reached
+ * @param replyTo where its updates go
+ * @param run reads the recipe and makes the run's behaviour; throws {@code RecipeException} where it is refused
+ */
+public record DownloadRequest(
+        List<HubUse> models, long step, ActorRef<RunUpdate> replyTo, Supplier<Behavior<RunCommand>> run) {}
