@@ -125,7 +125,7 @@ public final class AnswerJudge implements Judge {
     }
 
     /** The tokens that end an answer for workers that read a tokenizer's folder. */
-    static Set<Integer> ends(Path folder) throws IOException {
+    public static Set<Integer> ends(Path folder) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             return ends(folder, tokenizer);
         }

@@ -1,0 +1,272 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.ops.tuning.AnswerJudge;
+import org.steelworks.ops.tuning.TuningRun;
+
+/** A model is used with the prompt that it was trained with. Runs are prepared as for their first step, and not trained. */
+class OnePromptTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String QUESTION = "Tide?";
+    private static final String HELPFUL = "You are a helpful assistant.";
+    /** Another format than ChatML, whose end token is not the tokenizer's. */
+    private static final String COLONS = "{% for m in messages %}<|im_start|>{{ m.role }}: {{ m.content }}<|endoftext|>"
+            + "{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant: {% endif %}";
+
+    @TempDir
+    private Path folder;
+
+    private Path model;
+
+    @BeforeEach
+    void write() throws IOException {
+        model = TinyModel.write(folder.resolve("model"));
+        Files.writeString(folder.resolve("sft.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
+        Files.writeString(
+                folder.resolve("dpo.jsonl"), "{\"prompt\": \"Tide?\", \"chosen\": \"High.\", \"rejected\": \"No.\"}\n");
+        Files.writeString(folder.resolve("grpo.jsonl"), "{\"prompt\": \"Tide?\", \"answer\": \"4\"}\n");
+    }
+
+    static String chatMl(String system) {
+        return "<|im_start|>system\n" + system
+                + "<|im_end|>\n<|im_start|>user\nTide?<|im_end|>\n<|im_start|>assistant\n";
+    }
+
+    private static String chatMlTemplate(String system) {
+        return "{% if messages[0].role != 'system' %}<|im_start|>system\n" + system + "<|im_end|>\n{% endif %}"
+                + "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>\n{% endfor %}"
+                + "{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}";
+    }
+
+    static Stream<Arguments> recipes() {
+        String heron = chatMlTemplate("You are Heron.");
+        String colons = "<|im_start|>user: Tide?<|endoftext|><|im_start|>assistant: ";
+        return Stream.of(
+                Arguments.of("sft", null, "", "qwen", chatMl(HELPFUL)),
+                Arguments.of("sft", chatMlTemplate(HELPFUL), "", "qwen", chatMl(HELPFUL)),
+                Arguments.of("sft", heron, "", "model", chatMl("You are Heron.")),
+                Arguments.of("sft", heron, "template: qwen", "qwen", chatMl(HELPFUL)),
+                Arguments.of("dpo", COLONS, "template: qwen-2024", "qwen-2024", chatMl(HELPFUL)),
+                Arguments.of("sft", null, "system: \"It's \\\\ {{ 1 }}\\nok\"", "qwen", chatMl("It's \\ {{ 1 }}\nok")),
+                Arguments.of("dpo", COLONS, "system: Hi", "model", "<|im_start|>system: Hi<|endoftext|>" + colons),
+                Arguments.of("grpo", COLONS, "", "model", colons));
+    }
+
+    @ParameterizedTest
+    @MethodSource("recipes")
+    void shouldAskAsItTrained(String kind, String own, String data, String resolved, String prompt) throws IOException {
+        if (own != null) {
+            Files.writeString(model.resolve("chat_template.jinja"), own);
+        }
+        Path recipe = recipe(kind, "model", data);
+
+        Path run = run(recipe);
+        Path export = export(run);
+
+        assertThat(run.resolve("recipe.resolved.yaml")).content().contains("template: " + resolved + "\n");
+        assertThat(trained(recipe)).isEqualTo(prompt);
+        assertThat(asked(run)).isEqualTo(prompt);
+        assertThat(asked(export)).isEqualTo(prompt);
+        assertThat(json(export, "tokenizer_config.json").path("chat_template").asText())
+                .isEqualTo(Files.readString(export.resolve("chat_template.jinja")));
+        assertThat(trained(recipe("sft", "run", ""))).isEqualTo(prompt);
+        assertThat(trained(recipe("dpo", "export", ""))).isEqualTo(prompt);
+    }
+
+    @Test
+    void shouldNameTheLearntEndTokenAndKeepTheSamplingDefaults() throws IOException {
+        Files.writeString(
+                model.resolve("generation_config.json"),
+                "{\"do_sample\": true, \"temperature\": 0.3, \"top_k\": 7, \"eos_token_id\": [259, 9],"
+                        + " \"_from_model_config\": true}");
+        JsonNode expected = JSON.readTree("{\"do_sample\": true, \"temperature\": 0.3, \"top_k\": 7,"
+                + " \"eos_token_id\": [261, 259, 9], \"bos_token_id\": 500}");
+
+        Path run = run(recipe("sft", "model", ""));
+        Files.delete(model.resolve("generation_config.json"));
+        Path export = export(run);
+
+        assertThat(json(export, "generation_config.json")).isEqualTo(expected);
+        Path second = run(recipe("sft", "run", ""), "second");
+        for (Path from : List.of(second, export)) {
+            Path again = folder.resolve(from.getFileName() + "-again");
+            steel("export", from, "--out", again);
+            assertThat(json(again, "generation_config.json")).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void shouldEvaluateWithTheSystemMessageOfTraining() throws IOException {
+        Files.writeString(model.resolve("chat_template.jinja"), chatMlTemplate("You are Heron."));
+        Path run = run(recipe("sft", "model", ""));
+
+        assertThat(evaluated(run)).startsWith("<|im_start|>system\nYou are Heron.<|im_end|>");
+        assertThat(evaluated(export(run))).startsWith("<|im_start|>system\nYou are Heron.<|im_end|>");
+        assertThat(evaluated(model)).startsWith("<|im_start|>system\n" + HELPFUL);
+    }
+
+    @Test
+    void shouldResumeWithTheTemplateOfTheRun() throws IOException {
+        Files.writeString(model.resolve("chat_template.jinja"), COLONS);
+        Path run = run(recipe("sft", "model", "template: qwen-2024"));
+
+        Recipe absent = RecipeOptions.resuming(read(recipe("sft", "model", ""), List.of()), run);
+        Recipe given = RecipeOptions.resuming(read(recipe("sft", "model", "template: model"), List.of()), run);
+
+        assertThat(run.resolve("recipe.resolved.yaml")).hasContent(absent.resolvedYaml());
+        assertThat(given.spec().examples().template()).isEqualTo("model");
+    }
+
+    @Test
+    void shouldHandTheTemplateFromStageToStage() throws IOException {
+        Files.writeString(model.resolve("chat_template.jinja"), COLONS);
+        recipe("sft", "model", "");
+        recipe("dpo", "model", "");
+        Path pipeline = Files.writeString(folder.resolve("all.yaml"), "kind: pipeline\nstages: [sft.yaml, dpo.yaml]\n");
+
+        assertThat(templates(pipeline)).containsExactly("model", "model");
+        assertThat(templates(pipeline, "stages.1.data.template=qwen")).containsExactly("qwen", "qwen");
+        assertThat(templates(pipeline, "stages.1.data.template=qwen", "stages.1.data.system=Hi"))
+                .containsExactly("qwen", "model");
+    }
+
+    @Test
+    void shouldGiveWorkersTheEndTokenOfTheTemplate() throws IOException {
+        Files.writeString(model.resolve("chat_template.jinja"), COLONS);
+        RunSpec spec = read(recipe("grpo", "model", ""), List.of()).spec();
+
+        RunSpec prepared = TuningRun.prepared(spec, Files.createDirectories(folder.resolve("run")));
+
+        assertThat(AnswerJudge.ends(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
+    }
+
+    static Recipe read(Path recipe, List<String> sets) {
+        return RunRecipes.reader().read(recipe, new Overrides(sets, Map.of()));
+    }
+
+    private static List<String> templates(Path pipeline, String... sets) {
+        return read(pipeline, List.of(sets)).stages().stream()
+                .map(stage -> stage.spec().examples().template())
+                .toList();
+    }
+
+    private Path recipe(String kind, String init, String data) throws IOException {
+        return Files.writeString(
+                folder.resolve(kind + ".yaml"),
+                """
+                kind: %s
+                model: {init: %s}
+                data:
+                  train: [{path: %s.jsonl}]
+                  %s
+                train: {steps: 1, global_batch: 1, micro_batch: 1, precision: fp32}
+                %s
+                """
+                        .formatted(
+                                kind,
+                                init,
+                                kind,
+                                data,
+                                kind.equals("grpo") ? "grpo: {prompt_tokens: 99, new_tokens: 9}" : ""));
+    }
+
+    private Path run(Path recipe) throws IOException {
+        return run(recipe, "run");
+    }
+
+    private Path run(Path recipe, String name) throws IOException {
+        Path run = TinyModel.writeRun(folder.resolve(name), 1);
+        Recipe read = read(recipe, List.of());
+        TuningRun.prepared(read.spec(), run);
+        Files.writeString(run.resolve("recipe.resolved.yaml"), read.resolvedYaml());
+        return run;
+    }
+
+    private Path export(Path run) {
+        steel("export", run, "--out", folder.resolve("export"));
+        return folder.resolve("export");
+    }
+
+    /** What the first example has before its answer. */
+    private static String trained(Path recipe) throws IOException {
+        JsonNode row = JSON.readTree(steel("data", "show", recipe, "--json"));
+        List<JsonNode> ids = new ArrayList<>();
+        for (int i = 0; i < row.path("ids").size() && row.path("labels").path(i).asInt(-100) == -100; i++) {
+            ids.add(row.path("ids").get(i));
+        }
+        return text(ids);
+    }
+
+    /** The prompt of {@code generate --chat}, for a model with the tokenizer of {@link TinyModel}. */
+    static String asked(Path model) throws IOException {
+        String written =
+                steel("generate", "--model", model, "--chat", "--prompt", QUESTION, "--max-new-tokens", 1, "--json");
+        return text(JSON.readTree(written).path("prompt_ids"));
+    }
+
+    private String evaluated(Path evaluated) throws IOException {
+        Path exam = Files.createDirectories(folder.resolve("exam/test"));
+        Files.writeString(exam.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,1+1,1,2,3,4,B\n");
+        Path out = folder.resolve("scores-" + evaluated.getFileName());
+        steel(
+                "eval",
+                "--model",
+                evaluated,
+                "--tasks",
+                "cmmlu",
+                "--data",
+                exam.getParent(),
+                "--partial",
+                "--chat",
+                "--out",
+                out);
+        try (Stream<Path> files = Files.walk(out)) {
+            Path results = files.filter(file -> file.getFileName().toString().startsWith("results_"))
+                    .findFirst()
+                    .orElseThrow();
+            return text(JSON.readTree(results.toFile()).findPath("first_prompt_ids"));
+        }
+    }
+
+    private static String text(Iterable<JsonNode> ids) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(TinyModel.tokenizer())) {
+            return tokenizer.decode(
+                    StreamSupport.stream(ids.spliterator(), false)
+                            .mapToInt(JsonNode::asInt)
+                            .toArray(),
+                    false);
+        }
+    }
+
+    private static JsonNode json(Path model, String file) throws IOException {
+        return JSON.readTree(model.resolve(file).toFile());
+    }
+
+    private static String steel(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+}
