@@ -5,12 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -18,8 +15,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.steelworks.checkpoint.catalog.CheckpointHash;
-import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
@@ -104,13 +99,7 @@ class ReleasedFoldersSystemTest {
     }
 
     private static void assertSameEnd(String run) throws Exception {
-        byte[] ledger = Files.readAllBytes(path(run).resolve("ledger.jsonl"));
-        assertThat(new ReleasedFolders.End(
-                        CheckpointHash.ofState(
-                                CheckpointLocation.find(path(run)).checkpoint()),
-                        HexFormat.of()
-                                .formatHex(MessageDigest.getInstance("SHA-256").digest(ledger))))
-                .isEqualTo(ReleasedFolders.end(run));
+        assertThat(ReleasedFolders.reached(path(run))).isEqualTo(ReleasedFolders.end(run));
     }
 
     private static Chapter chapter(String run) throws IOException {

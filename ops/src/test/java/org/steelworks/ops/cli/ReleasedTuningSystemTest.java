@@ -1,0 +1,157 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.assertj.core.data.Offset;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.ops.wiring.LocalNode;
+
+/**
+ * Fine-tuning runs that commit f527ee1 left unfinished resume to the bits that it reached itself. On another CPU model they resume
+ * in a new chapter, with the same recipe digest and nearly the same loss.
+ */
+@Timeout(300)
+class ReleasedTuningSystemTest {
+    private static final Path ROOT = Path.of("/tmp/steelworks-released-tuning");
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final List<String> JOBS = List.of("sft-0001", "dpo-0002", "grpo-0003");
+    /**
+     * Another CPU rounds fp32 sums differently, by about 1e-7 each, and in GRPO may then draw other tokens, which moves a loss of
+     * -0.006 by less than its size. Other rows or a restarted schedule move the SFT loss by more than 0.01.
+     */
+    private static final Offset<Double> OTHER_CPU = Offset.offset(0.005);
+
+    private ReleasedFolders folders;
+
+    @BeforeEach
+    void lay() throws IOException {
+        folders = ReleasedFolders.lay("tuning.zip", ROOT);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        folders.close();
+    }
+
+    @Test
+    void shouldKnowTheKeysOfAClusterAndResumeItsJobs() throws Exception {
+        try (LocalNode node = LocalNode.start(new LocalNode.Options(ROOT.resolve("cluster/node"), 1, 1, 0, Map.of()))) {
+            for (String job : JOBS) {
+                String kind = job.substring(0, job.indexOf('-'));
+                CliRun again = steel(node, "submit", ROOT.resolve("work/" + kind + ".yaml"), "--key", "first-" + kind);
+                assertThat(again.out().strip()).as(again.err()).isEqualTo(job);
+                assertThat(job(node, job).path("state").asText()).isEqualTo("stopped");
+            }
+            CliRun other = steel(
+                    node,
+                    "submit",
+                    ROOT.resolve("work/sft.yaml"),
+                    "--key",
+                    "first-sft",
+                    "--set",
+                    "data.template=model");
+            assertThat(other.err()).contains("was used for another request");
+
+            for (String job : JOBS) {
+                String run = "cluster/node/jobs/" + job;
+                String digest = digest(run);
+                long stopped = job(node, job).path("step").asLong();
+                CliRun resumed = steel(node, "resume", job, "--new-chapter");
+                assertThat(resumed.exitCode()).as(resumed.err()).isZero();
+                JsonNode end = Awaitility.await(job + " ends")
+                        .atMost(Duration.ofSeconds(200))
+                        .until(() -> job(node, job), view -> List.of("succeeded", "failed")
+                                .contains(view.path("state").asText()));
+                assertThat(end.path("reason").asText()).isEmpty();
+                assertEnd(run, stopped, digest);
+            }
+        }
+    }
+
+    /** The short forms are the test above and {@link OnePromptTest#shouldResumeWithTheTemplateOfTheRun}. */
+    @Test
+    @Tag("long")
+    void shouldResumeAKilledRunFromItsRecipeFile() throws Exception {
+        String digest = digest("run");
+
+        CliRun resumed = CliRun.of(
+                "train",
+                ROOT.resolve("work/sft.yaml"),
+                "--dir",
+                ROOT.resolve("run"),
+                "--workers",
+                1,
+                "--resume",
+                "--new-chapter");
+
+        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
+        assertEnd("run", 10, digest);
+    }
+
+    /** The model's own template says "You are Otter.", but that commit trained with qwen. */
+    @Test
+    void shouldPromptARunAsItWasTrained() throws IOException {
+        Path export = ROOT.resolve("export");
+        CliRun exported = CliRun.of("export", ROOT.resolve("run"), "--out", export);
+        assertThat(exported.exitCode()).as(exported.err()).isZero();
+
+        for (Path model : List.of(ROOT.resolve("run"), export)) {
+            assertThat(OnePromptTest.asked(model)).isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
+        }
+        JsonNode generation =
+                JSON.readTree(export.resolve("generation_config.json").toFile());
+        assertThat(generation.path("eos_token_id")).hasToString("[261,259]");
+        assertThat(generation.path("temperature").asDouble()).isEqualTo(0.6);
+    }
+
+    private static void assertEnd(String run, long opening, String digest) throws Exception {
+        String[] released = ReleasedFolders.columns("tuning-ends.txt", run);
+        assertThat(digest(run)).isEqualTo(digest);
+        List<String> metrics = Files.readAllLines(ROOT.resolve(run).resolve("metrics.jsonl"));
+        assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
+                .isCloseTo(Double.parseDouble(released[3]), OTHER_CPU);
+        Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(ROOT.resolve(run)), "");
+        if (chapter.number() == 1) {
+            assertThat(ReleasedFolders.reached(ROOT.resolve(run)))
+                    .isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+        } else {
+            assertThat(chapter.step()).isEqualTo(opening);
+            assertThat(chapter.differs()).doesNotContain("kernels was");
+        }
+    }
+
+    private static String digest(String run) throws IOException {
+        return Files.readAllLines(ROOT.resolve(run).resolve("recipe.resolved.yaml"))
+                .get(0);
+    }
+
+    private static JsonNode job(LocalNode node, String id) throws IOException {
+        CliRun asked = steel(node, "job", id, "--json");
+        assertThat(asked.exitCode()).as(asked.err()).isZero();
+        return JSON.readTree(asked.out());
+    }
+
+    /** With a token that the released commit made. */
+    private static CliRun steel(LocalNode node, Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster", node.url(), "--token-file", ROOT.resolve("work/ada.token")));
+        return CliRun.of(all.toArray());
+    }
+}
