@@ -55,10 +55,17 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     public record Times(double one, double twoLayers, double largeVocab, double twoLeaves) {}
 
     /**
+     * One validation.
+     *
+     * @param batches micro-batches; 0 where there are no validation sets
+     * @param length of their rows
+     */
+    public record Validation(int batches, int length) {}
+
+    /**
      * @param workers that share the leaves
      * @param replicas holders of each bucket
      * @param share of a core that each of a worker's threads has, at most 1
-     * @param validates whether there are validation sets
      */
     public static PacePlan of(
             ModelSpec model,
@@ -69,7 +76,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             int workers,
             int replicas,
             double share,
-            boolean validates) {
+            Validation validated) {
         double small = parameters(model, 1, shape.smallVocab());
         double leaf = Math.max(0, times.twoLeaves() - times.one());
         double parameter = Math.max(0, times.one() - leaf) / small;
@@ -91,8 +98,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double update = parameter * parameters(model, model.layers(), model.vocabSize()) * held;
         double step = (leaves * train.accumulate() * microBatch + update) / share;
 
-        long batches = (train.validateBatches() + (long) workers - 1) / workers;
-        double validation = validates ? validations(train) * batches * forward * FORWARD / share : 0;
+        long batches = (validated.batches() + (long) workers - 1) / workers;
+        double validation = validations(train) * batches * forward * FORWARD * validated.length() / length / share;
         double perStep = (double) train.globalBatch() * length;
         return new PacePlan(step, perStep / step, validation, train.steps() * step + validation);
     }

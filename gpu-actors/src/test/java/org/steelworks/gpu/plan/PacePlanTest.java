@@ -52,7 +52,16 @@ class PacePlanTest {
     private PacePlan plan(TrainSpec train, int workers, int replicas, double share, boolean validates) {
         Shape shape = new Shape(4, LENGTH, 50, 200);
         Times times = new Times(measured(1, 50, 1), measured(2, 50, 1), measured(1, 200, 1), measured(1, 50, 2));
-        return PacePlan.of(model, train, LENGTH, shape, times, workers, replicas, share, validates);
+        return PacePlan.of(
+                model,
+                train,
+                LENGTH,
+                shape,
+                times,
+                workers,
+                replicas,
+                share,
+                new PacePlan.Validation(validates ? train.validateBatches() : 0, LENGTH));
     }
 
     @Test

@@ -107,8 +107,9 @@ public record ModelTuningBench(
                 plan.at("/pace/step_seconds").asDouble(),
                 tokens / median(ours, Sample::rate).value() / steps);
         compare(
-                planned.putObject("total_seconds"),
-                plan.at("/pace/total_seconds").asDouble(),
+                planned.putObject("command_seconds"),
+                plan.at("/pace/total_seconds").asDouble()
+                        + plan.at("/pace/overhead_seconds").asDouble(),
                 median(ours, Sample::seconds).value());
         compare(
                 planned.putObject("peak_mib"),

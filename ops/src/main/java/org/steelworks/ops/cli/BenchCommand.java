@@ -355,10 +355,11 @@ final class BenchCommand implements Runnable {
             @Mixin Known model,
             @Option(
                             names = "--model",
+                            converter = HubArguments.Model.class,
                             paramLabel = "MODEL",
                             description =
                                     "Pretrained model to measure instead of a random one: a Hugging Face folder or owner/name.")
-                    String pretrained,
+                    Path pretrained,
             @Option(
                             names = "--steps",
                             paramLabel = "N",
@@ -377,12 +378,11 @@ final class BenchCommand implements Runnable {
             int threads = given.hasMatchedOption("--threads")
                     ? model.threads
                     : Runtime.getRuntime().availableProcessors();
-            Path folder = Path.of(pretrained);
             TorchBaseline transformers = pairing.transformers();
             return pairing.measure(
                     transformers,
                     new ModelTuningBench(
-                            steel, folder, threads, steps, transformers, pairing.pairs(1), pairing::progress)::run);
+                            steel, pretrained, threads, steps, transformers, pairing.pairs(1), pairing::progress)::run);
         }
         TorchBaseline programs = pairing.programs();
         return pairing.measure(

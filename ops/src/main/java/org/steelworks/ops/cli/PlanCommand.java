@@ -20,6 +20,7 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.network.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -28,6 +29,7 @@ import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.status.Eta;
 import org.steelworks.ops.tuning.ExampleCount;
 import org.steelworks.ops.tuning.TuningRun;
+import org.steelworks.ops.tuning.Workload;
 import org.steelworks.ops.wiring.PaceProbe;
 import org.steelworks.ops.wiring.RecipeFiles;
 import picocli.CommandLine.Command;
@@ -113,7 +115,8 @@ final class PlanCommand implements Callable<Integer> {
                             + " in it, so no fine-tuning run has begun there; leave --dir out, or correct it");
         }
         run = dir == null ? ExampleCount.counted(run) : TuningRun.read(run, dir);
-        ObjectNode plan = plan(run, count, here);
+        Workload workload = Workload.of(run);
+        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, count, here);
         if (json) {
             spec.commandLine().getOut().println(plan.toPrettyString());
         } else {
@@ -155,7 +158,7 @@ final class PlanCommand implements Callable<Integer> {
 
     private static final double DAY = 86_400;
 
-    private ObjectNode plan(RunSpec run, int workers, int here) {
+    private ObjectNode plan(RunSpec run, Workload workload, int workers, int here) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
@@ -164,7 +167,7 @@ final class PlanCommand implements Callable<Integer> {
                 train,
                 workers,
                 replicas,
-                run.data().sequenceLength(),
+                workload.longest(),
                 run.objective(),
                 SteelDecoder.headChunkRows(run.model().spec().vocabSize()),
                 !DeviceFacts.multipliesBfloat16(Placement.of(run.train().device())));
@@ -177,6 +180,7 @@ final class PlanCommand implements Callable<Integer> {
         if (run.objective() != null) {
             plan.put("rows_per_step", (long) train.globalBatch() * rows);
             plan.put("longest_row", run.data().sequenceLength());
+            plan.put("mean_padded_row", workload.length()).put("longest_padded_row", workload.longest());
         }
         plan.put("steps", train.steps()).put("tokens_per_step", tokensPerStep);
         plan.put("tokens", Math.multiplyExact(tokensPerStep, train.steps()));
@@ -199,7 +203,7 @@ final class PlanCommand implements Callable<Integer> {
                     table,
                     train,
                     workers,
-                    run.data().sequenceLength(),
+                    workload.longest(),
                     run.objective(),
                     SteelDecoder.headChunkRows(run.model().spec().vocabSize()));
             plan.putObject("device_memory_per_worker")
@@ -211,12 +215,20 @@ final class PlanCommand implements Callable<Integer> {
         long checkpoint = table.elements() * STATE_BYTES;
         double wait = machines > 1 ? network(plan, table, run, replicas) : 0;
         try {
-            PacePlan pace = PaceProbe.plan(run, workers, here, replicas).waiting(wait, train.steps());
+            PacePlan pace =
+                    PaceProbe.plan(run, workload, workers, here, replicas).waiting(wait, train.steps());
             plan.putObject("pace")
                     .put("tokens_per_second", pace.tokensPerSecond())
                     .put("step_seconds", pace.stepSeconds())
                     .put("validation_seconds", pace.validationSeconds())
-                    .put("total_seconds", pace.totalSeconds());
+                    .put("total_seconds", pace.totalSeconds())
+                    .put(
+                            "overhead_seconds",
+                            OverheadPlan.seconds(
+                                    memory.total(),
+                                    checkpoint,
+                                    train.steps(),
+                                    run.checkpoint().everySteps()));
         } catch (DeviceMissingException e) {
             plan.put("pace_unknown", e.getMessage());
         }
@@ -287,9 +299,10 @@ final class PlanCommand implements Callable<Integer> {
         }
         String rows = String.format(
                 Locale.ROOT,
-                "%,d rows of up to %,d",
+                "%,d rows of up to %,d (%,d on average, with padding)",
                 plan.path("rows_per_step").asLong(),
-                plan.path("longest_row").asLong());
+                plan.path("longest_row").asLong(),
+                plan.path("mean_padded_row").asLong());
         return steps == 0
                 ? "steps of " + rows + "; how many is known once the examples are read (--dir, when the run has begun)"
                 : String.format(Locale.ROOT, "%,d steps of %s", steps, rows);
@@ -318,12 +331,14 @@ final class PlanCommand implements Callable<Integer> {
                         "about %,.0f tokens/s, %s a step (guessed from steps of one and two layers on this machine)",
                         pace.path("tokens_per_second").asDouble(),
                         duration(pace.path("step_seconds").asDouble())));
+        double overhead = pace.path("overhead_seconds").asDouble();
         double validation = pace.path("validation_seconds").asDouble();
         row(
                 out,
                 "duration",
-                "about " + duration(pace.path("total_seconds").asDouble())
-                        + (validation > 0 ? ", " + duration(validation) + " of it for validation" : ""));
+                "about " + duration(pace.path("total_seconds").asDouble() + overhead)
+                        + (validation > 0 ? ", " + duration(validation) + " of it for validation" : "")
+                        + ", " + duration(overhead) + " for the start and checkpoints");
     }
 
     private static String duration(double seconds) {

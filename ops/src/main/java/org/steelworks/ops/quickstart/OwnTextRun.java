@@ -29,6 +29,7 @@ import org.steelworks.eval.model.ModelDevice;
 import org.steelworks.ops.prepare.CleaningRecipe;
 import org.steelworks.ops.prepare.InputNames;
 import org.steelworks.ops.tokenizer.TokenizerTraining;
+import org.steelworks.ops.tuning.Workload;
 import org.steelworks.ops.wiring.LocalNode;
 import org.steelworks.ops.wiring.PaceProbe;
 
@@ -204,7 +205,7 @@ public final class OwnTextRun {
             Path aside = Files.createDirectories(dir.resolve("node/pace"));
             RunSpec probe = FolderRun.read(OwnTextRecipe.write(aside, model, sequence, 1, spec.workers()))
                     .spec();
-            return PaceProbe.plan(probe, spec.workers(), spec.workers(), spec.workers())
+            return PaceProbe.plan(probe, Workload.full(probe), spec.workers(), spec.workers(), spec.workers())
                             .tokensPerSecond()
                     / OPTIMISM;
         } catch (IOException e) {

@@ -22,6 +22,7 @@ import org.steelworks.gpu.train.RunScience;
 import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.process.CudaDevices;
 import org.steelworks.ops.replay.RunStateSource;
+import org.steelworks.ops.tuning.Workload;
 
 /** Trains models of a run's shape but of one or two layers for a few steps, on random tokens, to see how fast this machine is. */
 public final class PaceProbe {
@@ -78,9 +79,9 @@ public final class PaceProbe {
      * @param workers in all
      * @param here how many of them a machine like this one has
      */
-    public static PacePlan plan(RunSpec run, int workers, int here, int replicas) {
+    public static PacePlan plan(RunSpec run, Workload workload, int workers, int here, int replicas) {
         ModelSpec model = run.model().spec();
-        int length = run.data().sequenceLength();
+        int length = workload.length();
         ObjectiveSpec objective = run.objective();
         TrainSpec train = objective == null ? run.train() : run.train().withRows(objective.rows());
         Shape shape = Shape.of(train, model, length);
@@ -98,7 +99,7 @@ public final class PaceProbe {
                 workers,
                 replicas,
                 1 / Math.max(1, busy),
-                !run.data().validation().isEmpty());
+                new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
         if (objective != null && objective.needsStart()) {
             pace = pace.comparing(train.steps());
         }
@@ -108,6 +109,9 @@ public final class PaceProbe {
                     * run.train().leafSequences();
             pace = pace.waiting(prompts * WritingProbe.measure(run, shape) * Math.max(1, busy), train.steps());
         }
-        return pace;
+        // as in the metrics of a run, a row counts as data.sequence_length tokens
+        double tokens = (double) train.globalBatch() * run.data().sequenceLength();
+        return new PacePlan(
+                pace.stepSeconds(), tokens / pace.stepSeconds(), pace.validationSeconds(), pace.totalSeconds());
     }
 }

@@ -208,6 +208,41 @@ class RecipeCommandsTest {
     }
 
     @Test
+    void planOfFineTuningFollowsTheExamplesAndNotTheLimitOfTheirLength() throws IOException {
+        TinyModel.write(folder.resolve("start"));
+        String example = "{\"instruction\": \"a\", \"output\": \"%s\"}\n";
+        Files.writeString(
+                folder.resolve("chat.jsonl"),
+                example.formatted("b").repeat(8)
+                        + example.formatted("b".repeat(999)).repeat(8));
+        Path sft = Files.writeString(
+                folder.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: start}
+                data: {train: [{path: chat.jsonl}], validation: [{path: chat.jsonl}], sequence_length: 160}
+                train: {epochs: 3, global_batch: 4, micro_batch: 4, precision: fp32}
+                """);
+        String shown = CliRun.of("data", "show", sft, "--json").out();
+        int tokens = JSON.readTree(shown.lines().findFirst().orElseThrow())
+                .path("ids")
+                .size();
+
+        CliRun run = CliRun.of("plan", sft, "--workers", 1, "--json");
+
+        JsonNode plan = JSON.readTree(run.out());
+        assertThat(plan.path("steps").asInt())
+                .as("examples that are too long do not count")
+                .isEqualTo(6);
+        assertThat(plan.path("mean_padded_row").asInt())
+                .isBetween(tokens, tokens + 7)
+                .isLessThan(160);
+        assertThat(plan.path("longest_padded_row")).isEqualTo(plan.path("mean_padded_row"));
+        assertThat(plan.at("/pace/validation_seconds").asDouble()).isPositive();
+        assertThat(plan.at("/pace/overhead_seconds").asDouble()).isPositive();
+    }
+
+    @Test
     void planCountsTheStepsOfPassesOverExamples() throws IOException {
         TinyModel.write(folder.resolve("start"));
         Files.writeString(folder.resolve("pairs.jsonl"), "{\"prompt\": \"a\"}\n".repeat(20) + "\n\n");

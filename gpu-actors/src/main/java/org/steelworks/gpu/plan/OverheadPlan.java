@@ -1,0 +1,28 @@
+package org.steelworks.gpu.plan;
+
+/**
+ * Time that a run takes besides its steps and validations. The rates are assumed, not measured: they are those of a small virtual
+ * machine with an SSD. Pure.
+ */
+public final class OverheadPlan {
+    /** Starting and ending a node and its workers. */
+    private static final double PROCESS_SECONDS = 12;
+    /** Loading the starting weights and touching a worker's memory for the first time. */
+    private static final double MEMORY_BYTES_PER_SECOND = 400e6;
+    /** Copying, checksumming and writing a checkpoint, which takes CPU time from the steps. */
+    private static final double CHECKPOINT_BYTES_PER_SECOND = 500e6;
+
+    private OverheadPlan() {}
+
+    /**
+     * Seconds for the start and for the checkpoints, the last of which follows the last step.
+     *
+     * @param workerBytes memory of one worker
+     */
+    public static double seconds(long workerBytes, long checkpointBytes, long steps, long checkpointEvery) {
+        double checkpoints = Math.max(1, Math.ceil((double) steps / checkpointEvery));
+        return PROCESS_SECONDS
+                + workerBytes / MEMORY_BYTES_PER_SECOND
+                + checkpoints * checkpointBytes / CHECKPOINT_BYTES_PER_SECOND;
+    }
+}
