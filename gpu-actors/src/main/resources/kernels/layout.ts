@@ -67,3 +67,13 @@ def present(self: __torch__.Kernels, part: Tensor) -> Optional[Tensor]:
   if torch.numel(part) != 0:
     r = part
   return r
+
+# A matrix with a row for each token as its blocks of rows, each [rows, D]: see RowBlocks.java. more has the further blocks of
+# one or two matrices, those of matrix 0 first.
+def row_blocks(self: __torch__.Kernels, first: Tensor, more: Optional[List[Tensor]], matrix: int, matrices: int, D: int) -> List[Tensor]:
+  blocks = [torch.view(first, [-1, D])]
+  if more is not None:
+    n = torch.len(more) // matrices
+    for i in range(n):
+      torch.append(blocks, torch.view(more[matrix * n + i], [-1, D]))
+  return blocks

@@ -6,10 +6,10 @@ def learnt_index(self: __torch__.Kernels, targets_BS: Tensor, rows: Tensor) -> T
   return torch.unsqueeze(torch.masked_fill(targets, torch.eq(targets, int(rows[2])), 0), 1)
 
 # Writes the log-probability of each target and the entropy beside it into [N, 2].
-def head_seen(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, seen_N2: Tensor, rows: Tensor, narrow: Tensor) -> Tensor:
+def head_seen(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, seen_N2: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, int(rows[0]), int(rows[1]))
-  logits = (self).chunk_logits(x_CD, torch.view(weight, [-1, D]), 1., narrow, )
+  logits = (self).chunk_logits(x_CD, (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
   nll = (self).chunk_loss(logits, (self).learnt_index(targets_BS, rows, ), 0., )[0]
   out = torch.slice(seen_N2, 0, int(rows[0]), int(rows[1]))
   _0 = torch.copy_(torch.slice(out, 1, 0, 1), torch.neg(nll))
@@ -19,13 +19,14 @@ def head_seen(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS
 
 # The gradient of a loss that grows by weights[i, 0] with the log-probability of target i, and by weights[i, 1] with the entropy
 # there: w (onehot - p) - e p (log p + entropy). mode 0 overwrites sum_weight.
-def head_weighted(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, weights_N2: Tensor, gradient_ND: Tensor, sum_weight: Tensor, rows: Tensor, narrow: Tensor) -> Tensor:
+def head_weighted(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, weights_N2: Tensor, gradient_ND: Tensor, sum_weight: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
   D = torch.size(x_BSD, -1)
   first = int(rows[0])
   end = int(rows[1])
-  weight_VD = torch.view(weight, [-1, D])
+  blocks = (self).row_blocks(weight, more, 0, 2, D, )
+  sums = (self).row_blocks(sum_weight, more, 1, 2, D, )
   x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, first, end)
-  logits = (self).chunk_logits(x_CD, weight_VD, 1., narrow, )
+  logits = (self).chunk_logits(x_CD, blocks, 1., narrow, )
   g_CV = torch._softmax(logits, -1, False, out=logits)
   weights_C2 = torch.slice(weights_N2, 0, first, end)
   w_C1 = torch.slice(weights_C2, 1, 0, 1)
@@ -39,14 +40,6 @@ def head_weighted(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, target
     _3 = torch.mul_(g_CV, w_C1)
   _4 = torch.neg_(g_CV)
   _5 = torch.scatter_add_(g_CV, 1, (self).learnt_index(targets_BS, rows, ), w_C1)
-  x = (self).head_rows(x_CD, weight_VD, narrow, )
-  g = g_CV
-  if int(narrow) == 1:
-    g = torch.to(torch.to(g_CV, 15), ops.prim.dtype(weight_VD))
-  _6 = torch.copy_(torch.slice(gradient_ND, 0, first, end), torch.mm(g, weight_VD))
-  sum_VD = torch.view(sum_weight, [-1, D])
-  if ops.prim.dtype(weight_VD) == 6:
-    _7 = torch.addmm_(sum_VD, torch.t(g), x, beta=int(rows[3]), alpha=1)
-  else:
-    (self).store(sum_VD, torch.to(torch.mm(torch.t(g), x), 6), rows[3], )
+  dx = (self).chunk_backward(g_CV, x_CD, blocks, sums, 1., rows[3], narrow, )
+  _6 = torch.copy_(torch.slice(gradient_ND, 0, first, end), dx)
   return gradient_ND

@@ -37,10 +37,18 @@ public final class StateReader implements Closeable {
             throw new IllegalArgumentException("elements " + first + " to " + (first + elements)
                     + " are not inside parameter " + parameter.name() + " of " + parameter.length());
         }
-        List<BucketEntry> entries = byVector.computeIfAbsent(parameter.vector(), manifest::ofVector);
+        int vector = parameter.vector();
         int end = out.limit();
         for (long at = parameter.offset() + first; out.position() < end; ) {
+            List<BucketEntry> entries = byVector.computeIfAbsent(vector, manifest::ofVector);
             BucketEntry entry = containing(entries, at);
+            long bucketEnd = entry.bucket().offset() + entry.bucket().length();
+            if (at >= bucketEnd) {
+                // after the last bucket of a vector, the parameter continues in the next one
+                at -= bucketEnd;
+                vector++;
+                continue;
+            }
             long inBucket = at - entry.bucket().offset();
             int count = (int) Math.min(entry.bucket().length() - inBucket, (end - out.position()) / Float.BYTES);
             out.limit(out.position() + count * Float.BYTES);

@@ -26,7 +26,7 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
     /** Name of the file; it is written last. */
     public static final String FILE = "manifest.json";
 
-    /** A parameter's place: first element in its flat vector. */
+    /** A parameter's place: first element in its flat vector. One that is longer than that vector continues in the next ones. */
     public record ParameterEntry(String name, Shape shape, int vector, long offset) {
         /** Elements of the tensor. */
         public long length() {
@@ -38,7 +38,7 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
         buckets = List.copyOf(buckets);
         parameters = List.copyOf(parameters);
         List<Long> byBuckets = vectorLengths(buckets);
-        List<Long> byParameters = coveredLengths(parameters);
+        List<Long> byParameters = coveredLengths(parameters, byBuckets);
         if (!byBuckets.equals(byParameters)) {
             throw new IllegalArgumentException(
                     "buckets cover vectors of lengths " + byBuckets + ", parameters of " + byParameters);
@@ -103,14 +103,23 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
         return lengths;
     }
 
-    private static List<Long> coveredLengths(List<ParameterEntry> parameters) {
+    private static List<Long> coveredLengths(List<ParameterEntry> parameters, List<Long> vectors) {
         List<Long> lengths = new ArrayList<>();
         Map<String, ParameterEntry> names = new LinkedHashMap<>();
         for (ParameterEntry parameter : parameters) {
             if (names.put(parameter.name(), parameter) != null) {
                 throw new IllegalArgumentException("parameter " + parameter.name() + " is listed twice");
             }
-            extend(lengths, parameter.vector(), parameter.offset(), parameter.length(), parameter.name());
+            int vector = parameter.vector();
+            long left = parameter.length();
+            while (parameter.offset() == 0
+                    && vector >= 0
+                    && vector < vectors.size() - 1
+                    && left > vectors.get(vector)) {
+                extend(lengths, vector, 0, vectors.get(vector), parameter.name());
+                left -= vectors.get(vector++);
+            }
+            extend(lengths, vector, parameter.offset(), left, parameter.name());
         }
         return lengths;
     }

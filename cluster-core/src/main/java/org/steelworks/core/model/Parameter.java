@@ -7,7 +7,7 @@ import org.steelworks.core.tensor.Shape;
  *
  * @param name Hugging Face name, such as {@code model.layers.0.mlp.down_proj.weight}
  * @param shape as in a Hugging Face file; linear weights are [out, in]
- * @param vector ordinal of the {@link FlatVector} that holds it
+ * @param vector ordinal of the {@link FlatVector} that holds it, or its first {@link ParameterPiece}
  * @param offset first element in that vector
  * @param init how it starts
  */

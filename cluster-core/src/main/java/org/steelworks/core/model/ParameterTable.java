@@ -9,6 +9,7 @@ import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.Shape;
 
 /**
@@ -17,18 +18,29 @@ import org.steelworks.core.tensor.Shape;
  * stand together so that one product computes all three, and so do gate and up.
  */
 public final class ParameterTable {
+    /** The fp32 elements that one buffer holds: just under 2 GiB. */
+    private static final long MAX_VECTOR_ELEMENTS = (Integer.MAX_VALUE - AlignedBuffers.ALIGNMENT) / Float.BYTES;
+
+    private final long maxVectorElements;
+    private final List<ParameterPiece> pieces = new ArrayList<>();
     private final ModelSpec spec;
     private final List<FlatVector> vectors = new ArrayList<>();
     private final List<Parameter> parameters = new ArrayList<>();
     private final Map<String, Parameter> byName = new HashMap<>();
     private final Map<LayerPart, Long> partLengths = new EnumMap<>(LayerPart.class);
 
-    private ParameterTable(ModelSpec spec) {
+    private ParameterTable(ModelSpec spec, long maxVectorElements) {
+        this.maxVectorElements = maxVectorElements;
         this.spec = spec;
     }
 
     public static ParameterTable of(ModelSpec spec) {
-        ParameterTable table = new ParameterTable(spec);
+        return of(spec, MAX_VECTOR_ELEMENTS);
+    }
+
+    /** The same with another limit above which the embedding and the head are cut, so that small models can be tested cut. */
+    public static ParameterTable of(ModelSpec spec, long maxVectorElements) {
+        ParameterTable table = new ParameterTable(spec, maxVectorElements);
         table.addEmbedding();
         for (int layer = 0; layer < spec.layers(); layer++) {
             table.addLayer(layer);
@@ -51,7 +63,7 @@ public final class ParameterTable {
         return List.copyOf(vectors);
     }
 
-    /** The vector of a section and kind, or null where the section has none of that kind. */
+    /** The first vector of a section and kind, or null where the section has none of that kind. */
     public FlatVector vector(int section, VectorKind kind) {
         for (FlatVector vector : vectors) {
             if (vector.section() == section && vector.kind() == kind) {
@@ -64,6 +76,11 @@ public final class ParameterTable {
     /** Parameters in order of vector and offset. */
     public List<Parameter> parameters() {
         return List.copyOf(parameters);
+    }
+
+    /** Where the parameters lie, in order of vector and offset. */
+    public List<ParameterPiece> pieces() {
+        return List.copyOf(pieces);
     }
 
     /** The parameter of that Hugging Face name, or null. */
@@ -226,16 +243,45 @@ public final class ParameterTable {
                                 .sum());
             });
             for (Map.Entry<VectorKind, List<Entry>> kind : entries.entrySet()) {
-                int ordinal = vectors.size();
-                long offset = 0;
-                for (Entry entry : kind.getValue()) {
-                    Parameter parameter = new Parameter(entry.name, entry.shape, ordinal, offset, entry.init);
-                    parameters.add(parameter);
-                    byName.put(entry.name, parameter);
-                    offset += parameter.length();
+                Entry only = kind.getValue().get(0);
+                boolean vocabulary = section == 0 || section == spec.layers() + 1;
+                if (vocabulary && only.shape.rank() == 2 && only.shape.elements() > maxVectorElements) {
+                    layOutInBlocks(kind.getKey(), only);
+                } else {
+                    layOut(kind.getKey(), kind.getValue());
                 }
-                vectors.add(new FlatVector(ordinal, section, kind.getKey(), offset));
             }
+        }
+
+        private void layOut(VectorKind kind, List<Entry> ofKind) {
+            int ordinal = vectors.size();
+            long offset = 0;
+            for (Entry entry : ofKind) {
+                long length = entry.shape.elements();
+                pieces.add(new ParameterPiece(register(entry, offset), 0, ordinal, offset, length));
+                offset += length;
+            }
+            vectors.add(new FlatVector(ordinal, section, kind, offset));
+        }
+
+        /** Blocks of whole rows, of at most half the limit. Bits and stored checkpoints depend on this cut. */
+        private void layOutInBlocks(VectorKind kind, Entry matrix) {
+            Parameter parameter = register(matrix, 0);
+            long width = matrix.shape.extent(1);
+            long block = Math.max(1, maxVectorElements / 2 / width) * width;
+            for (long first = 0; first < parameter.length(); first += block) {
+                long length = Math.min(block, parameter.length() - first);
+                pieces.add(new ParameterPiece(parameter, first, vectors.size(), 0, length));
+                vectors.add(new FlatVector(vectors.size(), section, kind, length));
+            }
+        }
+
+        /** A parameter that starts in the next vector. */
+        private Parameter register(Entry entry, long offset) {
+            Parameter parameter = new Parameter(entry.name, entry.shape, vectors.size(), offset, entry.init);
+            parameters.add(parameter);
+            byName.put(entry.name, parameter);
+            return parameter;
         }
     }
 }

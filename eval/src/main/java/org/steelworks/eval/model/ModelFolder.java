@@ -15,7 +15,7 @@ import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.hub.HubName;
-import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.tokens.Tokenizer;
@@ -165,8 +165,8 @@ public final class ModelFolder implements Closeable {
     /** Reads all weights, as fp32. */
     public FlatVectors weights() throws IOException {
         FlatVectors weights = FlatVectors.zeros(ParameterTable.of(spec));
-        for (Parameter parameter : weights.table().parameters()) {
-            source.read(parameter, 0, weights.bytes(parameter));
+        for (ParameterPiece piece : weights.table().pieces()) {
+            source.read(piece.parameter(), piece.first(), weights.bytes(piece));
         }
         return weights;
     }

@@ -4,8 +4,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
@@ -39,11 +37,10 @@ public final class ModelProbe implements AutoCloseable {
     private final SteelDecoder decoder;
     private final FlatVectors weights;
 
-    /** @param weights fp32, by Hugging Face name */
-    public ModelProbe(KernelLibrary library, ModelSpec spec, Map<String, HostTensor> weights) {
-        ParameterTable table = ParameterTable.of(spec);
-        this.weights = FlatVectors.of(table, weights);
-        this.decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
+    /** @param weights fp32; they are not copied */
+    public ModelProbe(KernelLibrary library, FlatVectors weights) {
+        this.weights = weights;
+        this.decoder = new SteelDecoder(library, weights.table(), TrainSpec.Precision.FP32);
     }
 
     /**

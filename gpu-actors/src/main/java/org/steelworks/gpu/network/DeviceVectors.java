@@ -137,13 +137,20 @@ public final class DeviceVectors implements AutoCloseable {
         return vectors[table.vector(section, VectorKind.FP32).ordinal()];
     }
 
-    DeviceTensor embedding() {
-        return fp32(0);
+    RowBlocks embedding() {
+        return blocks(0, VectorKind.FP32);
     }
 
     /** The head's matrix: its own, or the embedding's where tied. */
-    DeviceTensor vocabulary() {
-        return table.spec().tied() ? embedding() : matmul(table.sections() - 1);
+    RowBlocks vocabulary() {
+        return table.spec().tied() ? embedding() : blocks(table.sections() - 1, VectorKind.MATMUL);
+    }
+
+    private RowBlocks blocks(int section, VectorKind kind) {
+        return new RowBlocks(vectors(section).stream()
+                .filter(vector -> vector.kind() == kind)
+                .map(vector -> vectors[vector.ordinal()])
+                .toList());
     }
 
     DeviceTensor finalGain() {

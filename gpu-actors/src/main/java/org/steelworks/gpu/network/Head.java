@@ -70,8 +70,11 @@ final class Head {
     }
 
     /** What the products with the vocabulary read; owned by {@code scope}. */
-    private DeviceTensor vocabulary(DeviceVectors weights, TensorScope scope) {
-        return scope.own(library.kernel("head_weights").call(narrowing.plain(weights.vocabulary(), scope), dims));
+    private RowBlocks vocabulary(DeviceVectors weights, TensorScope scope) {
+        Kernel read = library.kernel("head_weights");
+        return new RowBlocks(weights.vocabulary().blocks().stream()
+                .map(block -> scope.own(read.call(narrowing.plain(block, scope), dims)))
+                .toList());
     }
 
     /**
@@ -88,14 +91,21 @@ final class Head {
                     scope.own(library.kernel("head_gradient_rows").call(x));
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
             DeviceTensor factors = scope.own(factors(pass.loss, rowFactor));
-            DeviceTensor vocabulary = vocabulary(pass.weights, scope);
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
             Kernel chunk = library.kernel("head_chunk");
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding);
-            run(
-                    chunks,
-                    pass.cancellation,
-                    rows -> chunk.run(
-                            x, vocabulary, pass.targets, gradient, sums.vocabulary(), sum, rows, factors, narrow));
+            run(chunks, pass.cancellation, rows -> chunk.callWith(
+                            vocabulary.moreWith(sums.vocabulary()),
+                            x,
+                            vocabulary.first(),
+                            pass.targets,
+                            gradient,
+                            sums.vocabulary().first(),
+                            sum,
+                            rows,
+                            factors,
+                            narrow)
+                    .close());
             DeviceTensor back = library.kernel("head_norm_backward")
                     .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
             return new Result(HostCopy.scalar(sum), back);
@@ -113,7 +123,7 @@ final class Head {
             DeviceTensor gain = pass.weights.finalGain();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
             DeviceTensor x = normed.get(0);
-            DeviceTensor vocabulary = vocabulary(pass.weights, scope);
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
             boolean entropy = objective.wantsEntropy();
             TokenObjective.Weighed weighed = objective.weigh(seen(pass, batch, x, vocabulary, entropy));
             DeviceTensor gradient =
@@ -128,7 +138,17 @@ final class Head {
             run(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding, entropy),
                     pass.cancellation,
-                    rows -> chunk.run(x, vocabulary, pass.targets, given, gradient, sums.vocabulary(), rows, narrow));
+                    rows -> chunk.callWith(
+                                    vocabulary.moreWith(sums.vocabulary()),
+                                    x,
+                                    vocabulary.first(),
+                                    pass.targets,
+                                    given,
+                                    gradient,
+                                    sums.vocabulary().first(),
+                                    rows,
+                                    narrow)
+                            .close());
             DeviceTensor back = library.kernel("head_norm_backward")
                     .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
             return new Weighed(weighed, back);
@@ -143,7 +163,7 @@ final class Head {
     }
 
     private TokenObjective.Seen seen(
-            Pass pass, MicroBatch batch, DeviceTensor x, DeviceTensor vocabulary, boolean entropy) {
+            Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks vocabulary, boolean entropy) {
         int positions = pass.positions();
         float[] both;
         try (DeviceTensor seen = memory.zeros(positions, 2)) {
@@ -151,7 +171,8 @@ final class Head {
             run(
                     new Chunks(positions, pass.loss.ignoreIndex(), true, entropy),
                     pass.cancellation,
-                    rows -> chunk.run(x, vocabulary, pass.targets, seen, rows, narrow));
+                    rows -> chunk.callWith(vocabulary.more(), x, vocabulary.first(), pass.targets, seen, rows, narrow)
+                            .close());
             both = HostCopy.floats(seen);
         }
         boolean[] learnt = new boolean[positions];
@@ -171,12 +192,11 @@ final class Head {
             DeviceTensor x = normed(pass.h, pass.weights, scope);
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
             DeviceTensor factors = scope.own(factors(pass.loss, 1));
-            DeviceTensor vocabulary = vocabulary(pass.weights, scope);
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
             Kernel chunk = library.kernel("head_loss");
-            run(
-                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), true),
-                    pass.cancellation,
-                    rows -> chunk.run(x, vocabulary, pass.targets, sum, rows, factors, narrow));
+            run(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), pass.targets, sum, rows, factors, narrow)
+                    .close());
             return HostCopy.scalar(sum);
         }
     }
@@ -185,12 +205,11 @@ final class Head {
     void logits(DeviceVectors weights, DeviceTensor h, DeviceTensor logits, Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor x = normed(h, weights, scope);
-            DeviceTensor vocabulary = vocabulary(weights, scope);
+            RowBlocks vocabulary = vocabulary(weights, scope);
             Kernel chunk = library.kernel("head_logits");
-            run(
-                    new Chunks((int) logits.shape()[0], 0, true),
-                    cancellation,
-                    rows -> chunk.run(x, vocabulary, logits, rows, narrow));
+            run(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), logits, rows, narrow)
+                    .close());
         }
     }
 
@@ -203,21 +222,30 @@ final class Head {
             Cancellation cancellation) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor x = normed(h, weights, scope);
-            DeviceTensor vocabulary = vocabulary(weights, scope);
+            RowBlocks vocabulary = vocabulary(weights, scope);
             Kernel chunk = library.kernel("head_log_probs");
-            run(
-                    new Chunks((int) logProbs.shape()[0], 0, true),
-                    cancellation,
-                    rows -> chunk.run(x, vocabulary, targets, logProbs, rows, narrow));
+            run(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), targets, logProbs, rows, narrow)
+                    .close());
         }
     }
 
     /** As {@link SteelDecoder#alternatives}, row after row. */
     float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor h, DeviceTensor targets, int count) {
-        try (TensorScope scope = new TensorScope();
-                DeviceTensor most = memory.integers(count);
-                DeviceTensor found = library.kernel("head_alternatives")
-                        .call(before, h, weights.finalGain(), vocabulary(weights, scope), targets, most, narrow, eps)) {
+        try (TensorScope scope = new TensorScope()) {
+            RowBlocks vocabulary = vocabulary(weights, scope);
+            DeviceTensor most = scope.own(memory.integers(count));
+            DeviceTensor found = scope.own(library.kernel("head_alternatives")
+                    .callWith(
+                            vocabulary.more(),
+                            before,
+                            h,
+                            weights.finalGain(),
+                            vocabulary.first(),
+                            targets,
+                            most,
+                            narrow,
+                            eps));
             return HostCopy.floats(found);
         }
     }

@@ -93,11 +93,15 @@ final class Network implements AutoCloseable {
     }
 
     DeviceTensor embed(DeviceTensor ids, DeviceVectors weights, TensorScope scope) {
-        return scope.own(embeddingForward.call(ids, weights.embedding(), dims));
+        RowBlocks rows = weights.embedding();
+        return scope.own(embeddingForward.callWith(rows.more(), ids, rows.first(), dims));
     }
 
     void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors sums, boolean adding) {
-        embeddingBackward.run(ids, gradient, sums.embedding(), dims, library.mode(adding));
+        RowBlocks rows = sums.embedding();
+        embeddingBackward
+                .callWith(rows.more(), ids, gradient, rows.first(), dims, library.mode(adding))
+                .close();
     }
 
     /** Output of the last layer, without a graph. */

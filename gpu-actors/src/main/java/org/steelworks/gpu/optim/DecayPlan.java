@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
-import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 
 /**
@@ -27,10 +27,11 @@ public final class DecayPlan {
         List<List<Run>> all = new ArrayList<>();
         for (Bucket bucket : buckets.buckets()) {
             List<Run> runs = new ArrayList<>();
-            for (Parameter parameter : table.parameters()) {
-                if (parameter.vector() == bucket.vector()) {
-                    boolean decays = noDecay.stream().noneMatch(glob -> matches(glob, parameter.name()));
-                    add(runs, bucket, parameter, decays ? weightDecay : 0);
+            for (ParameterPiece piece : table.pieces()) {
+                if (piece.vector() == bucket.vector()) {
+                    boolean decays = noDecay.stream()
+                            .noneMatch(glob -> matches(glob, piece.parameter().name()));
+                    add(runs, bucket, piece, decays ? weightDecay : 0);
                 }
             }
             all.add(List.copyOf(runs));
@@ -38,10 +39,9 @@ public final class DecayPlan {
         return new DecayPlan(List.copyOf(all));
     }
 
-    private static void add(List<Run> runs, Bucket bucket, Parameter parameter, double decay) {
-        long from = Math.max(parameter.offset(), bucket.offset()) - bucket.offset();
-        long to =
-                Math.min(parameter.offset() + parameter.length(), bucket.offset() + bucket.length()) - bucket.offset();
+    private static void add(List<Run> runs, Bucket bucket, ParameterPiece piece, double decay) {
+        long from = Math.max(piece.offset(), bucket.offset()) - bucket.offset();
+        long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length()) - bucket.offset();
         if (from >= to) {
             return;
         }

@@ -10,6 +10,7 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -99,8 +100,9 @@ public final class FlatVectors {
     /** Initial weights of a recipe's seed. */
     public static FlatVectors initial(ParameterTable table, long seed) {
         FlatVectors weights = zeros(table);
-        for (Parameter parameter : table.parameters()) {
-            ParameterInit.fill(parameter, seed, 0, weights.bytes(parameter).asFloatBuffer());
+        for (ParameterPiece piece : table.pieces()) {
+            ParameterInit.fill(
+                    piece.parameter(), seed, piece.first(), weights.bytes(piece).asFloatBuffer());
         }
         return weights;
     }
@@ -148,8 +150,17 @@ public final class FlatVectors {
         return slice(bucket.vector(), bucket.offset(), bucket.length());
     }
 
-    /** A parameter's range; a view, little-endian. */
+    /** The range of a piece of a parameter; a view, little-endian. */
+    public ByteBuffer bytes(ParameterPiece piece) {
+        return slice(piece.vector(), piece.offset(), piece.length());
+    }
+
+    /** The range of a parameter that lies in one vector; a view, little-endian. */
     public ByteBuffer bytes(Parameter parameter) {
+        if (parameter.length() > table.vectors().get(parameter.vector()).length()) {
+            throw new IllegalArgumentException(parameter.name() + " of shape " + parameter.shape()
+                    + " is larger than 2 GiB, which a single tensor of results cannot hold; ask for no gradients");
+        }
         return slice(parameter.vector(), parameter.offset(), parameter.length());
     }
 

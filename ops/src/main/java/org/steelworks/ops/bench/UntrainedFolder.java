@@ -3,16 +3,14 @@ package org.steelworks.ops.bench;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.tensor.FlatVectors;
 
 /** A model as training begins with it, in a folder that other programs load too: how fast it is does not depend on its weights. */
 final class UntrainedFolder {
@@ -35,7 +33,6 @@ final class UntrainedFolder {
                 Files.copy(in, words.resolve(file));
             }
         }
-        FlatVectors weights = FlatVectors.initial(ParameterTable.of(spec), SEED);
         ModelCard card = new ModelCard("A model to measure with", List.of("no text at all"), List.of());
         ModelExport.Settings settings =
                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, words, card);
@@ -43,8 +40,8 @@ final class UntrainedFolder {
                 .export(
                         spec,
                         (parameter, first, out) -> {
-                            ByteBuffer all = weights.bytes(parameter);
-                            out.put(all.slice(Math.toIntExact(first * Float.BYTES), out.remaining()));
+                            ParameterInit.fill(parameter, SEED, first, out.asFloatBuffer());
+                            out.position(out.limit());
                         },
                         folder.resolve("model"))
                 .folder();

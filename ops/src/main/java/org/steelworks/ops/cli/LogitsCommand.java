@@ -19,6 +19,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.logits.ModelProbe;
+import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -103,9 +104,9 @@ final class LogitsCommand implements Callable<Integer> {
         try (ModelFolder folder = ModelFolder.open(model);
                 DeviceThread thread = DeviceThread.start(new DeviceSettings(on.threads(), 1))) {
             check(folder.spec(), ids);
-            Map<String, HostTensor> weights = folder.weights().tensors();
+            FlatVectors weights = folder.weights();
             thread.call("logits", () -> {
-                compute(on.placement(), folder.spec(), weights, ids, targets, results);
+                compute(on.placement(), weights, ids, targets, results);
                 return null;
             });
         }
@@ -142,14 +143,9 @@ final class LogitsCommand implements Callable<Integer> {
     }
 
     private void compute(
-            Placement placement,
-            ModelSpec spec,
-            Map<String, HostTensor> weights,
-            HostTensor ids,
-            HostTensor targets,
-            List<HostTensor> results) {
+            Placement placement, FlatVectors weights, HostTensor ids, HostTensor targets, List<HostTensor> results) {
         try (KernelLibrary library = KernelLibrary.open(placement);
-                ModelProbe probe = new ModelProbe(library, spec, weights)) {
+                ModelProbe probe = new ModelProbe(library, weights)) {
             results.add(probe.logits(ids, () -> false));
             if (grads) {
                 ModelProbe.Gradients gradients = probe.gradients(ids, targets, ignoreIndex, () -> false);

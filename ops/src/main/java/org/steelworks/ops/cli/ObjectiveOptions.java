@@ -18,6 +18,7 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.logits.ModelProbe;
 import org.steelworks.gpu.logits.UpdateRows;
+import org.steelworks.gpu.tensor.FlatVectors;
 import picocli.CommandLine.Option;
 
 /** An update of fine-tuning on given rows, as {@code steel logits} computes it. */
@@ -89,14 +90,13 @@ final class ObjectiveOptions {
                 DeviceThread thread = DeviceThread.start(new DeviceSettings(on.threads(), 1))) {
             LogitsCommand.checkLength(in, folder.spec(), rows.batch().length());
             LogitsCommand.checkLength(in, other.spec(), rows.batch().length());
-            Map<String, HostTensor> weights = folder.weights().tensors();
-            Map<String, HostTensor> others =
-                    reference == null ? weights : other.weights().tensors();
+            FlatVectors weights = folder.weights();
+            FlatVectors others = reference == null ? weights : other.weights();
             List<HostTensor> results = new ArrayList<>();
             thread.call("update", () -> {
                 try (KernelLibrary library = KernelLibrary.open(on.placement());
-                        ModelProbe probe = new ModelProbe(library, folder.spec(), weights);
-                        ModelProbe compared = new ModelProbe(library, other.spec(), others)) {
+                        ModelProbe probe = new ModelProbe(library, weights);
+                        ModelProbe compared = new ModelProbe(library, others)) {
                     ModelProbe.Update update = probe.update(rows, objective, compared, grads, () -> false);
                     results.add(LogitsCommand.scalar("loss", update.loss()));
                     results.add(update.logProbs());

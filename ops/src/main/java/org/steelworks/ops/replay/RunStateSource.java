@@ -15,8 +15,8 @@ import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
-import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.state.StateSource;
@@ -94,9 +94,9 @@ public final class RunStateSource implements StateSource {
         if (!setup.init().isEmpty() && init == null) {
             init = ModelImport.open(Path.of(setup.init()), setup.model());
         }
-        for (Parameter parameter : table.parameters()) {
-            if (parameter.vector() == bucket.vector()) {
-                fill(parameter, bucket, weights);
+        for (ParameterPiece piece : table.pieces()) {
+            if (piece.vector() == bucket.vector()) {
+                fill(piece, bucket, weights);
             }
         }
         if (moment != null) {
@@ -105,19 +105,20 @@ public final class RunStateSource implements StateSource {
         }
     }
 
-    private void fill(Parameter parameter, Bucket bucket, ByteBuffer weights) throws IOException {
-        long from = Math.max(parameter.offset(), bucket.offset());
-        long to = Math.min(parameter.offset() + parameter.length(), bucket.offset() + bucket.length());
+    private void fill(ParameterPiece piece, Bucket bucket, ByteBuffer weights) throws IOException {
+        long from = Math.max(piece.offset(), bucket.offset());
+        long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length());
         if (from >= to) {
             return;
         }
         int at = Math.toIntExact((from - bucket.offset()) * Float.BYTES);
         int bytes = Math.toIntExact((to - from) * Float.BYTES);
         ByteBuffer range = weights.slice(at, bytes).order(ByteOrder.LITTLE_ENDIAN);
+        long first = piece.first() + from - piece.offset();
         if (init != null) {
-            init.read(parameter, from - parameter.offset(), range);
+            init.read(piece.parameter(), first, range);
         } else {
-            ParameterInit.fill(parameter, setup.train().seed(), from - parameter.offset(), range.asFloatBuffer());
+            ParameterInit.fill(piece.parameter(), setup.train().seed(), first, range.asFloatBuffer());
         }
     }
 
