@@ -22,6 +22,13 @@ from torch.utils._pytree import tree_leaves
 KERNELS = pathlib.Path(__file__).parent.parent / "gpu-actors/src/main/resources/kernels"
 B, S, D, H, KV, E, SLOTS, I, V = 2, 16, 32, 4, 2, 3, 2, 24, 100
 MIXTURES = {"raw": 0, "softmoe_v1": 1, "softmoe_v2": 2, "softmoe_v3": 3}
+# head size, bias of query, key and value, bias of o and of the mlp, QK-norm
+FAMILIES = {
+    "qwen2": (D // H, True, False, False),
+    "llama": (D // H, False, False, False),
+    "llama with biases": (D // H, True, True, False),
+    "qwen3": (16, False, False, True),
+}
 
 
 def module():
@@ -64,7 +71,8 @@ class Pretended(FakeTensorMode):
 class Pass:
     """The calls of a training pass and of a cached step, in their order."""
 
-    def __init__(self, kernels, device, precision, mixture, senet):
+    def __init__(self, kernels, device, precision, mixture, senet, family):
+        self.size, self.qkv_bias, self.biases, self.qk_norm = FAMILIES[family]
         self.k = kernels
         self.device = device
         self.product = torch.bfloat16 if precision == "bf16-mixed" else torch.float32
@@ -73,7 +81,9 @@ class Pass:
         self.kind = MIXTURES[mixture]
         self.senet = int(senet)
         self.dense = self.kind < 2 and not senet
-        self.dims = torch.tensor([D, H, KV, I, self.experts, self.slots, self.kind, self.senet, 0])
+        self.dims = torch.tensor(
+            [D, H, KV, I, self.experts, self.slots, self.kind, self.senet, 0, self.size, *itertools.chain(*self.sizes())]
+        )
         self.eps = torch.tensor([1e-6], dtype=torch.float64)
         self.narrow = torch.tensor([int(precision == "bf16-mixed")])
         self.faults = []
@@ -92,18 +102,21 @@ class Pass:
         return x if self.device == "cuda" else self.k.leaf(x)
 
     def sizes(self):
-        qkv = D + 2 * KV * (D // H)
+        """Of the parts of a layer's two vectors, as layout.ts lists them."""
+        qkv = (H + 2 * KV) * self.size
         w = self.experts * I
-        matmul = qkv * D + qkv + D * D + 2 * w * D + (1 + self.senet) * w * D
-        matmul += {1: self.experts * D + self.experts, 2: D * self.experts * self.slots}.get(self.kind, 0)
-        return matmul, 2 * D + (D * self.experts * self.slots + 1 if self.kind == 3 else 0)
+        router = D * self.experts * self.slots
+        attention = [qkv * D, qkv * self.qkv_bias, D * H * self.size, D * self.biases]
+        mlp = [2 * w * D, (1 + self.senet) * w * D, router * (self.kind in (1, 2)), self.experts * (self.kind == 1)]
+        plain = [D, D, router * (self.kind == 3), int(self.kind == 3)] + 2 * [self.size * self.qk_norm]
+        return attention + mlp + [2 * I * self.biases, D * self.biases], plain
 
     def run(self):
-        matmul_size, plain_size = self.sizes()
+        matmul_size, plain_size = map(sum, self.sizes())
         matmul = self.tensor(matmul_size, dtype=self.product)
         plain = self.tensor(plain_size)
         sums = self.tensor(matmul_size), self.tensor(plain_size)
-        cos, sin = self.tensor(S, D // H), self.tensor(S, D // H)
+        cos, sin = self.tensor(S, self.size), self.tensor(S, self.size)
         vocabulary, vocabulary_sum = self.tensor(V * D), self.tensor(V * D)
         ids = self.tensor(B, S, dtype=torch.int64)
         for mode in (torch.tensor([0]), torch.tensor([1])):
@@ -116,6 +129,7 @@ class Pass:
             self.k.embedding_backward(ids, g, vocabulary_sum, self.dims, mode)
         if self.device == "cpu":  # scaled_dot_product_attention asks the driver which of its kernels to take
             self.cached(h, matmul, plain, cos, sin)
+        self.blocks(h, ids)
         self.copies(matmul, sums[0])
         return self.faults
 
@@ -124,7 +138,7 @@ class Pass:
         self.apart(h, matmul, plain, sum_matmul, sum_plain, mode)
         h1, y, r, heads, attended, lse, r1 = k.attention_forward(h, matmul, plain, cos, sin, dims, self.eps)
         self.expect("attention", h1, (B, S, D), torch.float32)
-        self.expect("attended", attended, (B, H, S, D // H), self.product)
+        self.expect("attended", attended, (B, H, S, self.size), self.product)
         if self.dense:
             out, both, gate = k.dense_forward(y, h1, matmul, dims)
         else:
@@ -151,10 +165,10 @@ class Pass:
     def apart(self, h, matmul, plain, sum_matmul, sum_plain, mode):
         """Two examples in one row, one with padding in the other."""
         parts = torch.tensor([0, 0, 5, 0, 5, 0, 5, S, 5, S, 1, 0, 9, 0, 9, 1, 9, S, 0, 9])
-        cos, sin = self.tensor(B, S, D // H), self.tensor(B, S, D // H)
+        cos, sin = self.tensor(B, S, self.size), self.tensor(B, S, self.size)
         h1, y, r, heads, attended, lse, r1 = self.k.apart_forward(h, matmul, plain, cos, sin, self.dims, self.eps, parts)
         self.expect("attention in parts", h1, (B, S, D), torch.float32)
-        self.expect("attended in parts", attended, (B, H, S, D // H), self.product)
+        self.expect("attended in parts", attended, (B, H, S, self.size), self.product)
         dh = self.k.apart_backward(
             h1, y, h, h1, r, heads, attended, lse, r1, matmul, plain, cos, sin, sum_matmul, sum_plain, mode, self.dims, parts
         )
@@ -194,9 +208,19 @@ class Pass:
         self.expect("gradient of the head", back, (B, S, D), torch.float32)
         return back
 
+    def blocks(self, h, ids):
+        """An embedding above 2 GiB, here in two blocks of rows."""
+        first, rest, mode = self.tensor(60 * D), self.tensor((V - 60) * D), torch.tensor([0])
+        self.expect("embedding in blocks", self.k.embedding_forward(ids, first, self.dims, [rest]), (B, S, D), torch.float32)
+        self.k.embedding_backward(ids, h, first, self.dims, mode, [rest])
+        rows, factors = torch.tensor([0, B * S, -100, 0]), torch.tensor([0.5, 0.0, 0.0, 1.0], dtype=torch.float64)
+        weight, more = first.to(self.product).clone(), [rest.to(self.product).clone(), rest]
+        gradient, loss_sum = self.k.head_gradient_rows(h), self.k.zero_sum(h)
+        self.k.head_chunk(h, weight, ids, gradient, first, loss_sum, rows, factors, self.narrow, more)
+
     def cached(self, h, matmul, plain, cos, sin):
         def cache():
-            return [self.tensor(1, KV, 2 * S, D // H) for _ in range(2)]
+            return [self.tensor(1, KV, 2 * S, self.size) for _ in range(2)]
 
         one, other = cache(), cache()
         for past, length in ((0, S), (S, 1), (S, 3)):
@@ -206,7 +230,7 @@ class Pass:
             )
             self.expect("layer on one text", out, (1, length, D), torch.float32)
         self.k.copy_positions(torch.tensor([0, S]), one + other)
-        turn = self.tensor(3, 1, D // H)
+        turn = self.tensor(3, 1, self.size)
         out = self.k.layer_cached(
             self.tensor(3, 1, D), matmul, plain, turn, turn, torch.tensor([S, 2]), self.dims, self.eps,
             [one[0], other[0], one[1], other[1]],
@@ -226,15 +250,16 @@ def main():
     torch._C._set_graph_executor_optimize(False)  # as on the device thread
     kernels = module()
     failed = 0
-    cases = itertools.product(("cpu", "cuda"), ("fp32", "bf16-mixed"), MIXTURES, (False, True))
-    for device, precision, mixture, senet in cases:
-        name = f"{device} {precision} {mixture}/{'senet' if senet else 'raw'}"
+    models = [(mixture, senet, "qwen2") for mixture in MIXTURES for senet in (False, True)]
+    models += [("raw", False, family) for family in FAMILIES if family != "qwen2"]
+    for device, precision, (mixture, senet, family) in itertools.product(("cpu", "cuda"), ("fp32", "bf16-mixed"), models):
+        name = f"{device} {precision} {family} {mixture}/{'senet' if senet else 'raw'}"
         try:
             if device == "cpu":
-                faults = Pass(kernels, device, precision, mixture, senet).run()
+                faults = Pass(kernels, device, precision, mixture, senet, family).run()
             else:
                 with Pretended(allow_non_fake_inputs=True):
-                    faults = Pass(kernels, device, precision, mixture, senet).run()
+                    faults = Pass(kernels, device, precision, mixture, senet, family).run()
         except Exception as error:  # whatever an operator says is what is looked for
             lines = [line for line in str(error).split("\n") if line.strip()]
             faults = [" | ".join(lines[-6:])]

@@ -4,7 +4,8 @@
     python tools/make_family_cases.py gpu-actors/src/test/resources/goldens/families
     python tools/make_family_cases.py /some/folder --random 100    # then test with -Dsteel.families=/some/folder
 
-Needs PyTorch and transformers 4.57. No weights are stored: `weights` computes them from a parameter's name, and so does the test.
+Needs PyTorch and transformers 4.57.
+No weights are stored: `weights` computes them from a parameter's name, and so does the test.
 Of each gradient, its norm and up to SAMPLES evenly spaced elements are stored.
 """
 
@@ -42,9 +43,15 @@ CASES: dict[str, tuple[str, Config]] = {
     "llama_tied": ("llama", TIED | {"num_key_value_heads": 1, "rms_norm_eps": 1e-5, "rope_theta": 100000}),
     "llama_attention_bias": ("llama", {"attention_bias": True, "head_dim": 4}),
     "llama_mlp_bias": ("llama", TIED | {"mlp_bias": True}),
-    "llama_linear": ("llama", {"attention_bias": True, "mlp_bias": True, "rope_scaling": {"type": "linear", "factor": 3}}),
+    "llama_linear": (
+        "llama",
+        {"attention_bias": True, "mlp_bias": True, "rope_scaling": {"type": "linear", "factor": 3}},
+    ),
     "llama_llama3": ("llama", TIED | WIDE | {"rope_scaling": LLAMA3}),
-    "llama_yarn_betas": ("llama", WIDE | {"rope_scaling": YARN | {"beta_fast": 3, "beta_slow": 0.5, "truncate": False}}),
+    "llama_yarn_betas": (
+        "llama",
+        WIDE | {"rope_scaling": YARN | {"beta_fast": 3, "beta_slow": 0.5, "truncate": False}},
+    ),
     "llama_yarn_mscale": ("llama", WIDE | {"rope_scaling": YARN | {"mscale": 1.5, "mscale_all_dim": 0.5}}),
     "mistral": ("mistral", {"sliding_window": None, "head_dim": 8}),
     "mistral_tied_window": ("mistral", TIED | {"sliding_window": ROWS * LENGTH}),
@@ -115,7 +122,9 @@ def sampled(gradient: torch.Tensor) -> torch.Tensor:
 
 def make(name: str, config: Config) -> tuple[Config, torch.Tensor]:
     """The description of a case, and its logits followed by the samples of its gradients."""
-    model: Any = transformers.AutoModelForCausalLM.from_config(transformers.AutoConfig.for_model(**copy.deepcopy(config)))
+    model: Any = transformers.AutoModelForCausalLM.from_config(
+        transformers.AutoConfig.for_model(**copy.deepcopy(config))
+    )
     for parameter_name, parameter in model.named_parameters():
         parameter.data.copy_(weights(parameter_name, parameter.numel()).view_as(parameter))
     ids = torch.tensor(random.Random(name).choices(range(config["vocab_size"]), k=ROWS * LENGTH)).view(ROWS, LENGTH)

@@ -19,21 +19,25 @@ final class HuggingFaceConfig {
         return config.put("torch_dtype", torchName(dtype)).put("dtype", torchName(dtype));
     }
 
-    /** The original's generation settings; pad is the begin token, as there. */
+    /** Steel-LLM's generation settings. Qwen2's BOS token is its end of text, so there it also ends and pads. */
     static ObjectNode generation(ModelSpec spec, boolean draws) {
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.put("do_sample", draws);
         if (draws) {
             generation.put("top_p", 0.8).put("repetition_penalty", 1.1);
         }
+        boolean qwen2 = spec.family().equals(ModelSpec.QWEN2);
         if (spec.eosId() >= 0) {
             ArrayNode ends = generation.putArray("eos_token_id").add(spec.eosId());
-            if (spec.bosId() >= 0 && spec.bosId() != spec.eosId()) {
+            if (qwen2 && spec.bosId() >= 0 && spec.bosId() != spec.eosId()) {
                 ends.add(spec.bosId());
             }
         }
         if (spec.bosId() >= 0) {
-            generation.put("bos_token_id", spec.bosId()).put("pad_token_id", spec.bosId());
+            generation.put("bos_token_id", spec.bosId());
+            if (qwen2) {
+                generation.put("pad_token_id", spec.bosId());
+            }
         }
         return generation;
     }

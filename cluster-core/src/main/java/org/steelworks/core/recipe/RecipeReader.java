@@ -481,8 +481,8 @@ public final class RecipeReader {
         if (values.get("data.sequence_length") != null && values.whole("data.sequence_length") > spec.maxPositions()) {
             values.contradiction(
                     "data.sequence_length",
-                    "the value " + values.whole("data.sequence_length") + " is longer than the model's"
-                            + " max_position_embeddings " + spec.maxPositions(),
+                    "the value " + values.whole("data.sequence_length") + " is longer than the model's "
+                            + spec.maxPositionsKey() + " " + spec.maxPositions(),
                     "Shorten the sequences or change the model");
         }
         if (values.whole("train.recompute_layers") > spec.layers()) {

@@ -52,8 +52,8 @@ final class TuningKeys {
         if (length > spec.maxPositions()) {
             values.contradiction(
                     kind == RunKind.GRPO ? "grpo.new_tokens" : "data.sequence_length",
-                    "prompt and answer of " + length + " tokens are longer than the model's max_position_embeddings "
-                            + spec.maxPositions(),
+                    "prompt and answer of " + length + " tokens are longer than the model's " + spec.maxPositionsKey()
+                            + " " + spec.maxPositions(),
                     "Shorten them");
         }
     }

@@ -6,13 +6,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.steelworks.data.bpe.ByteLevelBpe;
 
 /**
- * Turns text into token ids and back, exactly as transformers does with the same files: no special tokens are added,
- * literal special strings inside a text become their ids, nothing is cut or padded.
+ * Turns text into token ids and back, exactly as transformers does with the same files: only {@link #encodePrompt} adds special
+ * tokens, literal special strings inside a text become their ids, nothing is cut or padded.
  *
  * <p>Reads a folder with {@code tokenizer.json}, or with {@code vocab.json}, {@code merges.txt} and
  * {@code tokenizer_config.json}. Needs no network. Safe for any number of threads, which run side by side. Which of two
@@ -23,8 +25,11 @@ public final class Tokenizer implements AutoCloseable {
     private final TokenizerIdentity identity;
     private final TokenEngine engine;
     private final String reason;
+    private final int[] promptStart;
 
-    private Tokenizer(TokenizerFolder folder, TokenizerIdentity identity, TokenEngine engine, String reason) {
+    private Tokenizer(
+            TokenizerFolder folder, TokenizerIdentity identity, TokenEngine engine, String reason, int[] promptStart) {
+        this.promptStart = promptStart;
         this.folder = folder;
         this.identity = identity;
         this.engine = engine;
@@ -43,7 +48,8 @@ public final class Tokenizer implements AutoCloseable {
         TokenizerIdentity identity = TokenizerIdentity.of(folder, definition);
         EngineRule.Decision decision =
                 EngineRule.decide(definition.frame(), definition.vocabulary(), definition.merges());
-        return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason());
+        int[] promptStart = PromptStart.of(folder, definition);
+        return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason(), promptStart);
     }
 
     private static TokenEngine engine(
@@ -84,6 +90,30 @@ public final class Tokenizer implements AutoCloseable {
      */
     public int[] encode(String text) {
         return engine.encode(valid(text));
+    }
+
+    /**
+     * The ids of a plain prompt: {@link #promptStart}, then those of the text. A text that spells its own BOS token gets no
+     * second one. Chat templates write theirs, and shards have none, so both use {@link #encode}.
+     *
+     * @throws IllegalArgumentException as {@link #encode}
+     */
+    public int[] encodePrompt(String text) {
+        int[] ids = encode(text);
+        return promptStartIn(ids) == promptStart.length
+                ? ids
+                : IntStream.concat(IntStream.of(promptStart), IntStream.of(ids)).toArray();
+    }
+
+    /** The ids that transformers puts before a text: the BOS token where this tokenizer adds one. */
+    public int[] promptStart() {
+        return promptStart.clone();
+    }
+
+    /** How many ids at the beginning are {@link #promptStart}: all of it, or 0. */
+    public int promptStartIn(int[] ids) {
+        int length = promptStart.length;
+        return ids.length >= length && Arrays.equals(ids, 0, length, promptStart, 0, length) ? length : 0;
     }
 
     /**

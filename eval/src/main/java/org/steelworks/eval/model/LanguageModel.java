@@ -1,5 +1,8 @@
 package org.steelworks.eval.model;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -8,6 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.FlatVector;
@@ -47,6 +53,8 @@ public final class LanguageModel implements AutoCloseable {
     private Loaded loaded;
     /** Empty where it was not fine-tuned here. */
     private Optional<TrainedPrompt> trained = Optional.empty();
+
+    private List<Integer> endTokens = List.of();
 
     /** What lives on the device thread. */
     private record Loaded(KernelLibrary library, SteelDecoder decoder, DeviceVectors views, PromptLogits prompts)
@@ -111,14 +119,37 @@ public final class LanguageModel implements AutoCloseable {
             Optional<Tokenizer> words = openTokenizer(folder, tokenizer);
             try {
                 Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, tokenizer);
+                List<Integer> endTokens = endTokens(folder, trained);
                 LanguageModel model = start(folder.name(), folder.spec(), folder.notes(), folder.weights(), words, on);
                 model.trained = trained;
+                model.endTokens = endTokens;
                 return model;
             } catch (IOException | RuntimeException e) {
                 words.ifPresent(Tokenizer::close);
                 throw e;
             }
         }
+    }
+
+    private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trained) throws IOException {
+        // Qwen2 exports list their BOS token there too, after which generation has never stopped here.
+        if (folder.spec().family().equals(ModelSpec.QWEN2)) {
+            return List.of();
+        }
+        Optional<ObjectNode> generation = folder.huggingFace().isPresent()
+                ? Optional.of(ModelUsage.generationOf(folder.huggingFace().get()))
+                : trained.map(TrainedPrompt::generation);
+        JsonNode ends =
+                generation.map(settings -> settings.path("eos_token_id")).orElse(MissingNode.getInstance());
+        return (ends.isArray() ? StreamSupport.stream(ends.spliterator(), false) : Stream.of(ends))
+                .filter(JsonNode::isInt)
+                .map(JsonNode::intValue)
+                .toList();
+    }
+
+    /** The end tokens of its generation settings; Llama 3 has several. */
+    List<Integer> endTokens() {
+        return endTokens;
     }
 
     /**
@@ -285,7 +316,7 @@ public final class LanguageModel implements AutoCloseable {
     private void checkLength(int length) {
         if (length < 1 || length > spec.maxPositions()) {
             throw new IllegalArgumentException("a sequence of " + length + " tokens does not fit the model " + name
-                    + ", whose max_position_embeddings is " + spec.maxPositions() + ": give 1 to "
+                    + ", whose " + spec.maxPositionsKey() + " is " + spec.maxPositions() + ": give 1 to "
                     + spec.maxPositions());
         }
     }

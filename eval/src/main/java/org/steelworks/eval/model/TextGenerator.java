@@ -48,7 +48,7 @@ public final class TextGenerator {
         this.model = model;
     }
 
-    /** The tokens that end an answer: the tokenizer's eos and pad, and the eos of the model's configuration. */
+    /** The tokens that end an answer: the tokenizer's eos and pad, and the end tokens of the model's configuration. */
     public Set<Integer> usualStops() throws IOException {
         Set<Integer> stops = new LinkedHashSet<>();
         if (model.hasTokenizer()) {
@@ -59,6 +59,7 @@ public final class TextGenerator {
         if (model.spec().eosId() >= 0) {
             stops.add(model.spec().eosId());
         }
+        stops.addAll(model.endTokens());
         return stops;
     }
 
@@ -69,7 +70,7 @@ public final class TextGenerator {
      */
     public Written complete(String prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
             throws IOException {
-        int[] ids = model.tokenizer().encode(prompt);
+        int[] ids = model.tokenizer().encodePrompt(prompt);
         if (ids.length == 0) {
             throw new IllegalArgumentException("the prompt is empty: give a text to continue");
         }

@@ -27,6 +27,16 @@ public final class TokenText {
         this.skipSpecial = skipSpecial;
     }
 
+    /** For tokens that continue a text: the first keeps its space, which SentencePiece drops at the beginning of a text. */
+    public static TokenText continuing(Tokenizer tokenizer) {
+        TokenText text = new TokenText(tokenizer, true);
+        for (int id : tokenizer.encode("a")) {
+            text.add(id);
+        }
+        text.end();
+        return text;
+    }
+
     /** What the text grows by with a token; empty while a character is not complete. */
     public String add(int id) {
         tokens.add(id);

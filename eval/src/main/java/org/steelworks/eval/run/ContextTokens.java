@@ -16,10 +16,10 @@ record ContextTokens(int[] context, List<int[]> continuations) {
     /** @throws IOException where the tokenizer leaves nothing for a continuation */
     static ContextTokens of(String text, List<String> continuations, Tokenizer words) throws IOException {
         String context = PythonSpaces.stripTrailing(text);
-        int[] ids = words.encode(context);
+        int[] ids = words.encodePrompt(context);
         List<int[]> rests = new ArrayList<>();
         for (String continuation : continuations) {
-            int[] whole = words.encode(text + continuation);
+            int[] whole = words.encodePrompt(text + continuation);
             if (whole.length <= ids.length) {
                 throw new IOException(words + " writes '" + continuation + "' together with the end of the question, '"
                         + context.substring(context.lastIndexOf('\n') + 1)

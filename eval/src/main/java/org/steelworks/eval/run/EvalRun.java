@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -171,6 +172,10 @@ public final class EvalRun {
                 ModelConfigReader.write(model.spec()).toString(),
                 model.hasTokenizer() ? model.tokenizer().digest() : "",
                 spec.device().identity());
+        if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
+            // the digest leaves it out
+            all += Arrays.toString(model.tokenizer().promptStart());
+        }
         return SampleLine.sha256(all).substring(0, 16);
     }
 

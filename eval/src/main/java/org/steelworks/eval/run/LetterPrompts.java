@@ -54,7 +54,7 @@ final class LetterPrompts {
         this.answers = ChoiceItem.LETTERS.stream().map(task::answer).toList();
         // of an answer of several tokens the model reads all but the last
         this.longest = model.spec().maxPositions() - words.encode(answers.get(0)).length + 1;
-        int frame = task.inChat() ? ids("").length : 0;
+        int frame = task.inChat() ? ids("").length : words.promptStart().length;
         this.prompt = new ChoicePrompt(
                 task, subject, examples, longest - frame, text -> words.encode(mappers.map(text)).length);
     }
@@ -79,7 +79,8 @@ final class LetterPrompts {
         if (!fits(empty)) {
             throw new IOException(item.source() + ": without question and options the prompt has "
                     + ids(task.question(empty)).length + " tokens, the model " + model.name() + " reads at most "
-                    + longest + " (max_position_embeddings); use a model with longer sequences");
+                    + longest + " because of its " + model.spec().maxPositionsKey()
+                    + "; use a model with longer sequences");
         }
     }
 
@@ -89,7 +90,7 @@ final class LetterPrompts {
 
     private int[] ids(String text) throws IOException {
         String read = mappers.map(text);
-        return task.inChat() ? chat.prompt(WrittenAnswer.conversation(model, read)) : words.encode(read);
+        return task.inChat() ? chat.prompt(WrittenAnswer.conversation(model, read)) : words.encodePrompt(read);
     }
 
     private Asked asked(ChoicePrompt.Fitted fitted, Cut cut) throws IOException {

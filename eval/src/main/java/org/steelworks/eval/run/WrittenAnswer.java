@@ -68,7 +68,8 @@ final class WrittenAnswer {
                 core, LeastCut.of(characters, least -> question(core, least, asked).ids.length <= most), asked);
         if (cut.ids.length > longest - 1) {
             throw new IOException("the model " + model.name() + " reads " + longest
-                    + " tokens (max_position_embeddings), and what surrounds a question has "
+                    + " tokens because of its " + model.spec().maxPositionsKey()
+                    + ", and what surrounds a question has "
                     + cut.ids.length + " alone: take a model with longer sequences");
         }
         return cut;

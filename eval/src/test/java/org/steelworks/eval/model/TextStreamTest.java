@@ -39,6 +39,15 @@ class TextStreamTest {
         assertThat(String.join("", pieces(SPACED_A, 3 + 0xE6))).isEqualTo("a\uFFFD");
     }
 
+    @Test
+    void aContinuationKeepsItsFirstSpace() throws IOException {
+        Path place = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
+        try (Tokenizer tokenizer = Tokenizer.open(place)) {
+            assertThat(TokenText.continuing(tokenizer).add(SPACED_B)).isEqualTo(" b");
+            assertThat(TokenText.continuing(tokenizer).add(B)).isEqualTo("b");
+        }
+    }
+
     private List<String> pieces(int... ids) throws IOException {
         Path place = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
         List<String> pieces = new ArrayList<>();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,18 @@ class ContextTokensTest {
             ContextTokens tokens = ContextTokens.of(":", List.of(" A"), words);
 
             assertThat(tokens.context()).containsExactly(FIRST + 1, FIRST + 3);
+            assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
+        }
+    }
+
+    @Test
+    void theContextAloneGetsTheBosToken() throws IOException {
+        Path place = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
+        Files.writeString(place.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
+        try (Tokenizer words = Tokenizer.open(place)) {
+            ContextTokens tokens = ContextTokens.of(":", List.of(" A"), words);
+
+            assertThat(tokens.context()).containsExactly(1, FIRST + 1, FIRST + 3);
             assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
         }
     }

@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.chat.ChatMessage;
 import org.steelworks.eval.model.LanguageModel;
 import org.steelworks.eval.model.TextGenerator;
@@ -114,7 +115,7 @@ final class GenerateCommand implements Callable<Integer> {
             allStops.addAll(stopIds);
             TextGenerator.Settings settings = new TextGenerator.Settings(maxNewTokens, chosen, Set.copyOf(allStops));
             if (prompt.ids == null) {
-                continueText(generator, settings);
+                continueText(generator, settings, loaded.spec());
             } else {
                 for (int[] ids : prompts) {
                     print(generator.write(ids, settings, piece -> {}, () -> false), loaded.hasTokenizer());
@@ -124,7 +125,8 @@ final class GenerateCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void continueText(TextGenerator generator, TextGenerator.Settings settings) throws IOException {
+    private void continueText(TextGenerator generator, TextGenerator.Settings settings, ModelSpec architecture)
+            throws IOException {
         String text = prompt.text.equals("-")
                 ? new String(SteelMain.streams(spec).in().readAllBytes(), StandardCharsets.UTF_8)
                 : prompt.text;
@@ -145,7 +147,9 @@ final class GenerateCommand implements Callable<Integer> {
             out.flush();
         }
         if (written.end() == Completion.End.MAX_POSITIONS) {
-            spec.commandLine().getErr().println("the model's longest sequence is reached (max_position_embeddings)");
+            spec.commandLine()
+                    .getErr()
+                    .println("the model's longest sequence is reached (" + architecture.maxPositionsKey() + ")");
         }
     }
 

@@ -44,8 +44,17 @@ final class Answer {
         long seed = order.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
         for (int number = 0; number < order.answers(); number++) {
+            int[] prompt = order.prompts().get(number / order.wishes().choices());
+            boolean continues =
+                    !order.chat() && prompt.length > model.tokenizer().promptStartIn(prompt);
             choices.add(new Choice(
-                    number, model.tokenizer(), stops, order.wishes().stops(), order.alternatives() >= 0, reader));
+                    number,
+                    model.tokenizer(),
+                    continues,
+                    stops,
+                    order.wishes().stops(),
+                    order.alternatives() >= 0,
+                    reader));
         }
         for (int number = 0; number < choices.size(); number++) {
             begin(number, seed + number % order.wishes().choices());

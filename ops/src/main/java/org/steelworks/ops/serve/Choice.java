@@ -41,16 +41,24 @@ final class Choice implements WritingListener {
     /**
      * An answer that begins.
      *
+     * @param continues whether it continues a text, so that a space before its first word counts
      * @param stopIds tokens that end it and have no text
      * @param thoughts whether the reader wants to know of single tokens
      */
-    Choice(int number, Tokenizer tokenizer, Set<Integer> stopIds, List<String> stops, boolean thoughts, Reader reader) {
+    Choice(
+            int number,
+            Tokenizer tokenizer,
+            boolean continues,
+            Set<Integer> stopIds,
+            List<String> stops,
+            boolean thoughts,
+            Reader reader) {
         this.number = number;
         this.tokenizer = tokenizer;
         this.stopIds = stopIds;
         this.thoughts = thoughts;
         this.reader = reader;
-        this.text = new TokenText(tokenizer, true);
+        this.text = continues ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true);
         this.stops = new StopText(stops);
     }
 
@@ -61,13 +69,14 @@ final class Choice implements WritingListener {
      */
     void echo(int[] prompt, List<Alternatives> scores) {
         TokenText spelled = new TokenText(tokenizer, false);
+        int bos = tokenizer.promptStartIn(prompt);
         StringBuilder all = new StringBuilder();
         for (int i = 0; i < prompt.length; i++) {
             if (thoughts) {
                 waiting.add(new WrittenToken(
                         prompt[i], length, i == 0 ? Optional.empty() : Optional.of(scores.get(i - 1))));
             }
-            String piece = spelled.add(prompt[i]);
+            String piece = i < bos ? "" : spelled.add(prompt[i]);
             all.append(piece);
             length += piece.codePointCount(0, piece.length());
         }

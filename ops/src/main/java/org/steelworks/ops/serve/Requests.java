@@ -36,7 +36,7 @@ final class Requests {
         List<Integer> rooms = prompts.stream()
                 .map(prompt -> RoomRule.of(prompt.length, model.longest(), most, "prompt"))
                 .toList();
-        return new WritingOrder(prompts, wishes, alternatives, echo, rooms);
+        return new WritingOrder(prompts, wishes, alternatives, echo, rooms, false);
     }
 
     /** The body of {@code /v1/chat/completions}. */
@@ -62,7 +62,7 @@ final class Requests {
                 .refuseOthers();
         int[] prompt = model.prompt(messages);
         int room = RoomRule.of(prompt.length, model.longest(), wishes.mostTokens(), "messages");
-        return new WritingOrder(List.of(prompt), wishes, thoughts ? alternatives : -1, false, List.of(room));
+        return new WritingOrder(List.of(prompt), wishes, thoughts ? alternatives : -1, false, List.of(room), true);
     }
 
     private static List<int[]> prompts(Fields fields, ServedModel model) {
@@ -86,7 +86,7 @@ final class Requests {
 
     private static int[] tokens(JsonNode given, ServedModel model, String place) {
         if (given.isTextual()) {
-            return encode(given.textValue(), model, place);
+            return encode(given.textValue(), true, model, place);
         }
         if (!given.isArray()) {
             throw ApiError.invalid(
@@ -111,10 +111,12 @@ final class Requests {
         return ids;
     }
 
-    /** The tokens of a text; special ones may be spelled in it. */
-    static int[] encode(String text, ServedModel model, String place) {
+    /** The tokens of a text; special ones may be spelled in it. With {@code bos} it gets the tokenizer's BOS token. */
+    static int[] encode(String text, boolean bos, ServedModel model, String place) {
         try {
-            return model.tokenizer().encode(text);
+            return bos
+                    ? model.tokenizer().encodePrompt(text)
+                    : model.tokenizer().encode(text);
         } catch (IllegalArgumentException e) {
             throw ApiError.invalid(place.replaceAll("\\[.*", ""), place + ": " + e.getMessage());
         }

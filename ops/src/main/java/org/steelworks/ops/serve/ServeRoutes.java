@@ -12,6 +12,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.data.tokens.ChatTemplateText;
 import org.steelworks.data.tokens.Tokenizer;
@@ -139,7 +140,10 @@ final class ServeRoutes {
                 Optional<ChatTemplateText> template = words.chatTemplate();
                 info.put(
                         "bos_token",
-                        template.map(found -> found.tokens().get("bos_token")).orElse(null));
+                        template.map(found -> found.tokens().get("bos_token"))
+                                .orElse(named(
+                                        lease.model(),
+                                        IntStream.of(words.promptStart()).findFirst())));
                 info.put("chat_template", template.map(ChatTemplateText::text).orElse(null));
                 return Answers.json(200, info);
             } catch (IOException e) {
@@ -157,9 +161,9 @@ final class ServeRoutes {
             try (lease) {
                 String text = fields.text("prompt")
                         .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give a text"));
-                fields.flag("add_special_tokens");
+                boolean bos = fields.node("add_special_tokens").isEmpty() || fields.flag("add_special_tokens");
                 fields.refuseOthers();
-                int[] ids = Requests.encode(text, lease.model(), "prompt");
+                int[] ids = Requests.encode(text, bos, lease.model(), "prompt");
                 ObjectNode body = JsonNodeFactory.instance
                         .objectNode()
                         .put("count", ids.length)

@@ -9,8 +9,10 @@ import java.util.List;
  * @param alternatives how many other tokens are told with each one; negative: no probabilities
  * @param echo whether the prompt comes first in the answer
  * @param mostTokens of each answer, by prompt
+ * @param chat whether an answer is a message of its own, and not the continuation of its prompt
  */
-record WritingOrder(List<int[]> prompts, Wishes wishes, int alternatives, boolean echo, List<Integer> mostTokens) {
+record WritingOrder(
+        List<int[]> prompts, Wishes wishes, int alternatives, boolean echo, List<Integer> mostTokens, boolean chat) {
     /** Answers in all; those to one prompt stand side by side. */
     int answers() {
         return prompts.size() * wishes.choices();

@@ -87,7 +87,7 @@ class ChoiceTest {
                 stops.add(whole.substring(from, from + 1 + random.nextInt(2)));
             }
             Pieces pieces = new Pieces();
-            Choice choice = new Choice(0, tokenizer, Set.of(4095), stops, true, pieces);
+            Choice choice = new Choice(0, tokenizer, number % 2 == 0, Set.of(4095), stops, true, pieces);
             boolean wanted = true;
             for (int i = 0; i < ids.length && wanted; i++) {
                 wanted = choice.onToken(
