@@ -1,0 +1,117 @@
+package org.steelworks.ops.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.ops.hub.LocalHub.FIRST;
+import static org.steelworks.ops.hub.LocalHub.NAME;
+import static org.steelworks.ops.hub.LocalHub.SECOND;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.hub.LocalHub;
+
+/** Hub names on the command line. Each command is a process, because the settings are environment variables. */
+@Timeout(600)
+class HubSystemTest {
+    @TempDir
+    Path folder;
+
+    private LocalHub server;
+    private Map<String, byte[]> files;
+    private String home = "home";
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new LocalHub();
+        files = LocalHub.tinyModel(folder.resolve("model"));
+        server.push("main", FIRST, files);
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    /** Standard output and error of a command that ends with that code. */
+    private String steel(int exitCode, String line) throws Exception {
+        Path log = folder.resolve("log");
+        ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), List.of(line.split(" ")))
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile());
+        builder.environment().keySet().removeIf(name -> name.matches("(?i)(HF|HUGGING|TRANSFORMERS).*|.*_proxy"));
+        builder.environment().putAll(server.settings(folder.resolve(home)).environment());
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor()).as(Files.readString(log)).isEqualTo(exitCode);
+        } finally {
+            process.destroyForcibly();
+        }
+        return Files.readString(log);
+    }
+
+    @Test
+    void aModelArgumentMayBeAHubName() throws Exception {
+        steel(0, "export " + NAME + " --out copy");
+        assertThat(Files.isSymbolicLink(folder.resolve("copy/vocab.json"))).isFalse();
+        assertThat(folder.resolve("copy/README.md")).content().contains(NAME + "@" + FIRST);
+        assertThat(steel(CommandFailure.NOT_FOUND, "chat runs/typo"))
+                .contains("runs/typo: there is no such folder, and ", "no public model");
+    }
+
+    /** The short forms are in {@code HubJobsTest} and {@code FolderDigestTest}. */
+    @Test
+    @Tag("long")
+    void aRunResumesWithoutTheHubAfterTheBranchMoved() throws Exception {
+        Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(16));
+        Files.writeString(
+                folder.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: acme/tiny}
+                data: {train: [{path: rows.jsonl}]}
+                train: {steps: 4, global_batch: 4, micro_batch: 2, precision: fp32}
+                checkpoint: {every_steps: 2}
+                """);
+        steel(0, "data show sft.yaml");
+        steel(0, "plan sft.yaml");
+        assertThat(server.downloads()).noneMatch(LocalHub.Seen::cdn);
+        steel(0, "train sft.yaml --dir hub --workers 1");
+        steel(0, "train sft.yaml --dir local --workers 1 --set model.init=model");
+        TrainedRun local = new TrainedRun(folder.resolve("local"));
+        List<String> recorded = Files.readAllLines(folder.resolve("hub/recipe.resolved.yaml"));
+        assertThat(recorded).contains("  init: \"" + NAME + "@" + FIRST + "\"");
+        assertThat(local.dir().resolve("recipe.resolved.yaml")).content().startsWith(recorded.get(0));
+
+        files.put("config.json", (new String(files.get("config.json"), UTF_8) + "\n").getBytes(UTF_8));
+        server.push("main", SECOND, files);
+        assertThat(steel(0, "config print sft.yaml")).contains(SECOND);
+        Files.move(folder.resolve(home), folder.resolve("moved"));
+        home = "moved";
+        server.seen.clear();
+        for (String lost : List.of("node", "checkpoints/" + lastCheckpoint())) {
+            Files.move(
+                    folder.resolve("hub").resolve(lost),
+                    Files.createTempDirectory(folder, "lost").resolve("it"));
+        }
+        steel(0, "train sft.yaml --dir hub --workers 1 --resume");
+        assertThat(server.seen).isEmpty();
+        new TrainedRun(folder.resolve("hub")).assertSameAs(local, 4);
+    }
+
+    private String lastCheckpoint() {
+        return List.of(folder.resolve("hub/checkpoints").toFile().list()).stream()
+                .filter(name -> name.matches("step-0*4"))
+                .findFirst()
+                .orElseThrow();
+    }
+}
