@@ -1,5 +1,6 @@
 package org.steelworks.core.recipe;
 
+import org.steelworks.core.hub.HubName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,8 +23,10 @@ public record ScienceSettings(Map<String, String> values) {
     /** Threads of a worker's kernels. */
     public static final String THREADS = "cluster.threads_per_worker";
 
+    private static final String INIT = "model.init";
+    private static final String GIVEN = "given";
     private static final String SETS = "data.train";
-    /** Folders and files: only whether they are given counts. */
+    /** Folders and files: only whether they are given counts. Of a starting model on a hub, the commit counts too. */
     private static final Set<String> PLACES = Set.of(
             "model.config",
             "model.init",
@@ -52,8 +55,11 @@ public record ScienceSettings(Map<String, String> values) {
     }
 
     private static String text(Setting setting, Object value) {
+        if (value instanceof HubName name && setting.key().equals(INIT)) {
+            return name.toString();
+        }
         if (PLACES.contains(setting.key())) {
-            return value == null ? "null" : "given";
+            return value == null ? "null" : GIVEN;
         }
         if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof ShardSource) {
             List<String> weights = new ArrayList<>();
@@ -71,11 +77,17 @@ public record ScienceSettings(Map<String, String> values) {
         for (String key : keys) {
             String mine = values.getOrDefault(key, "not given");
             String theirs = run.values.getOrDefault(key, "not given");
-            if (!mine.equals(theirs)) {
+            if (!mine.equals(theirs) && !maybeSameModel(key, mine, theirs)) {
                 differences.add(key + " is " + mine + ", the run has " + theirs + remark(key, mine, theirs));
             }
         }
         return differences;
+    }
+
+    /** A folder may hold a copy of a hub model. */
+    private static boolean maybeSameModel(String key, String mine, String theirs) {
+        List<String> both = List.of(mine, theirs);
+        return key.equals(INIT) && both.contains(GIVEN) && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
 
     private static String remark(String key, String mine, String theirs) {

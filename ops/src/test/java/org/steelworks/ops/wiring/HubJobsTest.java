@@ -7,6 +7,7 @@ import static org.steelworks.ops.hub.LocalHub.FIRST;
 import static org.steelworks.ops.hub.LocalHub.NAME;
 import static org.steelworks.ops.hub.LocalHub.SECOND;
 
+import org.steelworks.core.recipe.ScienceSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,6 +100,19 @@ class HubJobsTest {
         assertThat(read(reader.resuming(recipe.resolvedYaml(), folder), SFT).spec())
                 .isEqualTo(recipe.spec());
         assertThat(server.seen).isEmpty();
+    }
+
+    @Test
+    void aRunResumesWithALocalCopyButNotWithAnotherCommit() {
+        ScienceSettings run = science(SFT);
+        server.push("main", SECOND, files);
+        assertThat(science(SFT.replace(NAME, "model")).differences(run)).isEmpty();
+        assertThat(science(SFT).differences(run))
+                .containsExactly("model.init is " + NAME + "@" + SECOND + ", the run has " + NAME + "@" + FIRST);
+    }
+
+    private ScienceSettings science(String text) {
+        return reader.science(read(reader, text).resolvedYaml(), "resolved", folder);
     }
 
     @Test
