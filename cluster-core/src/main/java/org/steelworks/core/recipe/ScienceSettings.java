@@ -1,6 +1,5 @@
 package org.steelworks.core.recipe;
 
-import org.steelworks.core.hub.HubName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.RunKind;
 
@@ -87,7 +87,9 @@ public record ScienceSettings(Map<String, String> values) {
     /** A folder may hold a copy of a hub model. */
     private static boolean maybeSameModel(String key, String mine, String theirs) {
         List<String> both = List.of(mine, theirs);
-        return key.equals(INIT) && both.contains(GIVEN) && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
+        return key.equals(INIT)
+                && both.contains(GIVEN)
+                && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
 
     private static String remark(String key, String mine, String theirs) {

@@ -83,6 +83,7 @@ final class DataCommand implements Runnable {
                     recipe.file() + " is of kind " + run.kind().key()
                             + ", which has no examples; name a recipe of kind sft, dpo or grpo");
         }
+        HubRecipes.warnOfMissing(spec, read);
         HubRecipes.downloadTokenizer(spec, read);
         RowsRequest request = TuningExamples.request(run);
         ExampleView view = new ExampleView(request);

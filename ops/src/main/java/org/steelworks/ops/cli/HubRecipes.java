@@ -63,7 +63,6 @@ final class HubRecipes {
 
     /** Downloads only the tokenizer of a fine-tuning recipe. */
     static void downloadTokenizer(CommandSpec command, Recipe recipe) {
-        warnOfMissing(command, recipe);
         String key = recipe.spec().model().tokenizer() == null ? "model.init" : "model.tokenizer";
         recipe.hubModels().stream()
                 .filter(use -> use.key().equals(key))

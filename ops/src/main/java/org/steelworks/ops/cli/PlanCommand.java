@@ -115,6 +115,10 @@ final class PlanCommand implements Callable<Integer> {
                             + " in it, so no fine-tuning run has begun there; leave --dir out, or correct it");
         }
         run = dir == null ? ExampleCount.counted(run) : TuningRun.read(run, dir);
+        if (run.kind().tunes()) {
+            // the estimates depend on the examples' lengths in tokens
+            HubRecipes.downloadTokenizer(spec, read);
+        }
         Workload workload = Workload.of(run);
         ObjectNode plan = plan(run.withSteps(workload.steps()), workload, count, here);
         if (json) {

@@ -7,7 +7,6 @@ import static org.steelworks.ops.hub.LocalHub.FIRST;
 import static org.steelworks.ops.hub.LocalHub.NAME;
 import static org.steelworks.ops.hub.LocalHub.SECOND;
 
-import org.steelworks.core.recipe.ScienceSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +37,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.recipe.ScienceSettings;
 import org.steelworks.ops.hub.Hub;
 import org.steelworks.ops.hub.HubProgress;
 import org.steelworks.ops.hub.HubSettings;
