@@ -185,6 +185,12 @@ final class ModelShelf implements AutoCloseable {
                 shelf.loaded = model;
                 shelf.bytes = need[0];
             }
+            if (model.isShortened()) {
+                LOG.warn(
+                        "model {} is served with a context of {} tokens; a longer one needs more --memory",
+                        place.name,
+                        model.longest());
+            }
             return model;
         } catch (IOException | RuntimeException | LinkageError e) {
             synchronized (this) {
@@ -202,10 +208,8 @@ final class ModelShelf implements AutoCloseable {
         return limits.memory() + limits.remembered();
     }
 
-    /** Twice as many full texts as there are slots, where that is less than a quarter of the memory. */
     private SharedGenerator.Limits limits(ModelSpec spec) {
-        long full = SharedGenerator.textBytes(spec);
-        long texts = Math.max(full, Math.min(2L * settings.slots * full, settings.memory / 4));
+        long texts = CacheRule.bytes(spec, settings.slots, settings.memory);
         return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
     }
 

@@ -22,6 +22,7 @@ import org.steelworks.eval.model.TextGenerator;
 /** A loaded model that answers requests. Safe for any thread. */
 final class ServedModel implements AutoCloseable {
     private final LanguageModel model;
+    private final int longest;
     private final SharedGenerator generator;
     private final GenerationDefaults defaults;
     private final TokenLabels labels;
@@ -31,9 +32,10 @@ final class ServedModel implements AutoCloseable {
     /** Why it has no chat; empty where it has one. */
     private final String noChat;
 
-    private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults)
+    private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults, int longest)
             throws IOException {
         this.model = model;
+        this.longest = longest;
         this.generator = generator;
         this.defaults = defaults;
         this.labels = new TokenLabels(model.tokenizer());
@@ -65,9 +67,14 @@ final class ServedModel implements AutoCloseable {
         LanguageModel model = LanguageModel.load(path, tokenizer, device, room);
         try {
             model.tokenizer();
-            SharedGenerator generator = model.share(limits.apply(model.spec()));
+            SharedGenerator.Limits chosen = limits.apply(model.spec());
+            SharedGenerator generator = model.share(chosen);
             try {
-                return new ServedModel(model, generator, GenerationDefaults.of(path));
+                return new ServedModel(
+                        model,
+                        generator,
+                        GenerationDefaults.of(path),
+                        CacheRule.context(model.spec(), chosen.memory()));
             } catch (IOException | RuntimeException e) {
                 generator.close();
                 throw e;
@@ -128,7 +135,12 @@ final class ServedModel implements AutoCloseable {
 
     /** Tokens that it reads at once. */
     int longest() {
-        return model.spec().maxPositions();
+        return longest;
+    }
+
+    /** Whether memory, and not the model, limits {@link #longest}. */
+    boolean isShortened() {
+        return longest < model.spec().maxPositions();
     }
 
     int vocabulary() {
