@@ -2,11 +2,11 @@
 # A processor without bf16 instructions is several times faster when it takes bf16 operands as fp32 and rounds the result:
 # that is what a bf16 product with fp32 sums means.
 
-def widened(self: __torch__.Kernels, x: Tensor, dims: Tensor) -> bool:
+def widened(self: __torch__.Kernels, x: Tensor, dims: List[int]) -> bool:
   return ops.prim.dtype(x) == 15 and (self).widens(dims, )
 
 # x w^T + bias, of any number of leading dimensions; differentiable.
-def linear(self: __torch__.Kernels, x: Tensor, w_OK: Tensor, bias: Optional[Tensor], dims: Tensor) -> Tensor:
+def linear(self: __torch__.Kernels, x: Tensor, w_OK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
   if (self).widened(x, dims, ):
     b = bias
     if bias is not None:
@@ -17,7 +17,7 @@ def linear(self: __torch__.Kernels, x: Tensor, w_OK: Tensor, bias: Optional[Tens
   return r
 
 # a b, batched or with broadcast leading dimensions; differentiable.
-def matmul(self: __torch__.Kernels, a: Tensor, b: Tensor, dims: Tensor) -> Tensor:
+def matmul(self: __torch__.Kernels, a: Tensor, b: Tensor, dims: List[int]) -> Tensor:
   if (self).widened(a, dims, ):
     r = torch.to(torch.matmul(torch.to(a, 6), torch.to(b, 6)), 15)
   else:
@@ -25,7 +25,7 @@ def matmul(self: __torch__.Kernels, a: Tensor, b: Tensor, dims: Tensor) -> Tenso
   return r
 
 # h + x w^T + bias; h is fp32.
-def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, bias: Optional[Tensor], dims: Tensor) -> Tensor:
+def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
   D = torch.size(w_DK, 0)
   if ops.prim.dtype(x) == 6:
     K = torch.size(w_DK, 1)
@@ -37,7 +37,7 @@ def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, 
   return r
 
 # g w: the gradient of a product's input.
-def product_back(self: __torch__.Kernels, g_NO: Tensor, w_OK: Tensor, dims: Tensor) -> Tensor:
+def product_back(self: __torch__.Kernels, g_NO: Tensor, w_OK: Tensor, dims: List[int]) -> Tensor:
   if (self).widened(g_NO, dims, ):
     r = torch.to(torch.mm(torch.to(g_NO, 6), torch.to(w_OK, 6)), 15)
   else:
@@ -45,7 +45,7 @@ def product_back(self: __torch__.Kernels, g_NO: Tensor, w_OK: Tensor, dims: Tens
   return r
 
 # sum = mode * sum + g^T x, in fp32: the gradient of a product's weights.
-def add_product(self: __torch__.Kernels, sum_OK: Tensor, g_NO: Tensor, x_NK: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
+def add_product(self: __torch__.Kernels, sum_OK: Tensor, g_NO: Tensor, x_NK: Tensor, mode: Tensor, dims: List[int]) -> Tensor:
   if ops.prim.dtype(g_NO) == 6 or (self).widened(g_NO, dims, ):
     r = torch.addmm_(sum_OK, torch.t(torch.to(g_NO, 6)), torch.to(x_NK, 6), beta=int(mode), alpha=1)
   else:

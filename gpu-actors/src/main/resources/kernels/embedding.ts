@@ -6,7 +6,8 @@ def ids_in_block(self: __torch__.Kernels, ids: Tensor, first: int, block_VD: Ten
   inside = torch.clamp(shifted, 0, torch.size(block_VD, 0) - 1)
   return [inside, torch.unsqueeze(torch.ne(inside, shifted), -1)]
 
-def embedding_forward(self: __torch__.Kernels, ids_BS: Tensor, weight: Tensor, dims: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+def embedding_forward(self: __torch__.Kernels, ids_BS: Tensor, weight: Tensor, layout: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  dims = (self).read_layout(layout, )
   blocks = (self).row_blocks(weight, more, 0, 1, (self).width(dims, ), )
   if torch.len(blocks) == 1:
     h = torch.embedding(blocks[0], ids_BS)
@@ -30,7 +31,8 @@ def add_rows(self: __torch__.Kernels, sum_VD: Tensor, ids: Tensor, gradient_ND: 
     added = torch.index_add_(sum_VD, 0, ids, gradient_ND)
   return sum_VD
 
-def embedding_backward(self: __torch__.Kernels, ids_BS: Tensor, gradient_BSD: Tensor, sum: Tensor, dims: Tensor, mode: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+def embedding_backward(self: __torch__.Kernels, ids_BS: Tensor, gradient_BSD: Tensor, sum: Tensor, layout: Tensor, mode: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  dims = (self).read_layout(layout, )
   D = (self).width(dims, )
   blocks = (self).row_blocks(sum, more, 0, 1, D, )
   ids_N = torch.view(ids_BS, [-1])

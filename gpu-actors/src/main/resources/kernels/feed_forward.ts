@@ -6,12 +6,12 @@
 # Products are made in the type of the weights; mixing weights and the sum of a dense mixture are fp32.
 
 # The downs of all experts side by side: one product of width W adds the experts up.
-def wide_downs(self: __torch__.Kernels, downs: Tensor, dims: Tensor) -> Tensor:
+def wide_downs(self: __torch__.Kernels, downs: Tensor, dims: List[int]) -> Tensor:
   E = (self).experts(dims, )
   return torch.reshape(torch.permute(torch.view(downs, [E, (self).width(dims, ), -1]), [1, 0, 2]), [(self).width(dims, ), -1])
 
 # Inner activations times the gates of their experts; without a mixture as they are.
-def gated(self: __torch__.Kernels, z_NW: Tensor, gate_NE: Tensor, dims: Tensor) -> Tensor:
+def gated(self: __torch__.Kernels, z_NW: Tensor, gate_NE: Tensor, dims: List[int]) -> Tensor:
   r = z_NW
   if (self).mixture_kind(dims, ) == 1:
     E = (self).experts(dims, )
@@ -20,10 +20,9 @@ def gated(self: __torch__.Kernels, z_NW: Tensor, gate_NE: Tensor, dims: Tensor) 
   return r
 
 # One mlp or softmoe_v1, both without senet: [out, first products of all experts (N x 2 W), gates (N x E)]; out = h1 + result.
-def dense_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, matmul: Tensor, dims: Tensor) -> List[Tensor]:
+def dense(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> List[Tensor]:
   D = (self).width(dims, )
-  parts = (self).feed_forward_parts(matmul, dims, )
-  y_ND = torch.to(torch.view(y_BSD, [-1, D]), ops.prim.dtype(matmul))
+  y_ND = torch.to(torch.view(y_BSD, [-1, D]), ops.prim.dtype(parts[0]))
   both = (self).linear(y_ND, torch.view(parts[0], [-1, D]), (self).present(parts[4], ), dims, )
   halves = torch.chunk(both, 2, -1)
   z = torch.mul_(torch.silu(halves[0]), halves[1])
@@ -34,14 +33,19 @@ def dense_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, matmul
   out = (self).add_linear(h1_BSD, (self).gated(z, gate, dims, ), (self).wide_downs(parts[1], dims, ), (self).present(parts[5], ), dims, )
   return [out, both, gate]
 
+def dense_forward(self: __torch__.Kernels, y_BSD: Tensor, h1_BSD: Tensor, matmul: Tensor, layout: Tensor) -> List[Tensor]:
+  dims = (self).read_layout(layout, )
+  return (self).dense(y_BSD, h1_BSD, (self).feed_forward_parts((self).matmul_parts(matmul, dims, ), ), dims, )
+
 # Stores the gradients of the dense part's parameters and returns that of y.
-def dense_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: Tensor, both: Tensor, gate: Tensor, matmul: Tensor, plain: Tensor, sum_matmul: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
+def dense_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: Tensor, both: Tensor, gate: Tensor, matmul: Tensor, plain: Tensor, sum_matmul: Tensor, mode: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
   D = (self).width(dims, )
   E = (self).experts(dims, )
   I = (self).inner_width(dims, )
   T = ops.prim.dtype(matmul)
-  parts = (self).feed_forward_parts(matmul, dims, )
-  sums = (self).feed_forward_parts(sum_matmul, dims, )
+  parts = (self).feed_forward_parts((self).matmul_parts(matmul, dims, ), )
+  sums = (self).feed_forward_parts((self).matmul_parts(sum_matmul, dims, ), )
   g_ND = torch.to(torch.view(g_BSD, [-1, D]), T)
   y_ND = torch.to(torch.view((self).normed(h1_BSD, r1, (self).plain_parts(plain, dims, )[1], ), [-1, D]), T)
   halves = torch.chunk(both, 2, -1)
@@ -76,7 +80,8 @@ def dense_backward(self: __torch__.Kernels, g_BSD: Tensor, h1_BSD: Tensor, r1: T
   return torch.view_as(torch.to(dy, 6), g_BSD)
 
 # The other mixtures and senet, by autograd; matrices = the feed-forward part of the matmul vector.
-def mixture_forward(self: __torch__.Kernels, y_BSD: Tensor, matrices: Tensor, plain: Tensor, dims: Tensor) -> Tensor:
+def mixture_forward(self: __torch__.Kernels, y_BSD: Tensor, matrices: Tensor, plain: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
   parts = torch.split_with_sizes(matrices, (self).feed_forward_sizes(dims, ))
   return (self).mixture(y_BSD, parts, torch.slice((self).plain_parts(plain, dims, ), 2), dims, )
 
@@ -90,7 +95,7 @@ def mixture_backward(self: __torch__.Kernels, out: Tensor, y_BSD: Tensor, matric
   assert g is not None
   return g
 
-def single_mlp(self: __torch__.Kernels, x: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
+def single_mlp(self: __torch__.Kernels, x: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
   both = torch.chunk((self).linear(x, torch.view(parts[0], [2 * I, D]), None, dims, ), 2, -1)
@@ -99,7 +104,7 @@ def single_mlp(self: __torch__.Kernels, x: Tensor, parts: List[Tensor], dims: Te
   return torch.mul(torch.silu(ends[0]), ends[1])
 
 # softmoe_v1 with senet: every token goes through every expert. The first stage of all experts is one product of width W.
-def dense_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
+def dense_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
   E = (self).experts(dims, )
@@ -115,11 +120,11 @@ def dense_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], d
     r = torch.add(r, torch.mul(y, gate_E[e]))
   return r
 
-def second_stage(self: __torch__.Kernels, z: Tensor, gate_DI: Tensor, down_DI: Tensor, dims: Tensor) -> Tensor:
+def second_stage(self: __torch__.Kernels, z: Tensor, gate_DI: Tensor, down_DI: Tensor, dims: List[int]) -> Tensor:
   return torch.mul(torch.silu((self).linear(z, gate_DI, None, dims, )), (self).linear(z, down_DI, None, dims, ))
 
 # Each expert on its own slots: [B, Q, D] -> [B, Q, D], batched over experts.
-def experts_on_slots(self: __torch__.Kernels, slots_BQD: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
+def experts_on_slots(self: __torch__.Kernels, slots_BQD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   I = (self).inner_width(dims, )
   E = (self).experts(dims, )
@@ -136,7 +141,7 @@ def experts_on_slots(self: __torch__.Kernels, slots_BQD: Tensor, parts: List[Ten
   return torch.reshape(torch.permute(torch.view(y, [E, B, P, D]), [1, 0, 2, 3]), [B, E * P, D])
 
 # softmoe_v2: parts[2] = score. Dispatch is normalised over the slots, combination over the positions, as the original has it.
-def scored_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
+def scored_mixture(self: __torch__.Kernels, x_BSD: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   T = ops.prim.dtype(x_BSD)
   logits_BSQ = (self).matmul(x_BSD, torch.view(parts[2], [(self).width(dims, ), -1]), dims, )
   dispatch = torch.to(torch.softmax(logits_BSQ, -1, 6), T)
@@ -148,7 +153,7 @@ def unit(self: __torch__.Kernels, x: Tensor, dim: int) -> Tensor:
   return torch.div(x, torch.clamp_min(torch.linalg_vector_norm(x, 2, [dim], True), 1e-12))
 
 # softmoe_v3: phi and scale are fp32. Tokens and phi have unit length, and it is the unit tokens that go to the slots.
-def cosine_mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], phi: Tensor, scale: Tensor, dims: Tensor) -> Tensor:
+def cosine_mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], phi: Tensor, scale: Tensor, dims: List[int]) -> Tensor:
   T = ops.prim.dtype(parts[0])
   x_BSD = torch.to((self).unit(y_BSD, -1, ), T)
   phi_DQ = torch.mul(scale, (self).unit(torch.view(phi, [(self).width(dims, ), -1]), 0, ))
@@ -158,7 +163,7 @@ def cosine_mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], 
   slots_BQD = (self).matmul(torch.transpose(dispatch, 1, 2), x_BSD, dims, )
   return (self).matmul(combine, (self).experts_on_slots(slots_BQD, parts, dims, ), dims, )
 
-def mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], plain: List[Tensor], dims: Tensor) -> Tensor:
+def mixture(self: __torch__.Kernels, y_BSD: Tensor, parts: List[Tensor], plain: List[Tensor], dims: List[int]) -> Tensor:
   kind = (self).mixture_kind(dims, )
   x_BSD = torch.to(y_BSD, ops.prim.dtype(parts[0]))
   if kind == 0:

@@ -10,7 +10,8 @@ def head_norm_backward(self: __torch__.Kernels, gradient_ND: Tensor, h_BSD: Tens
   return (self).norm_backward(torch.view_as(gradient_ND, h_BSD), h_BSD, r, gain, sum_gain, zero, mode, )
 
 # What the products read: the weights, or a copy in fp32 where bf16 products are made in fp32.
-def head_weights(self: __torch__.Kernels, weight: Tensor, dims: Tensor) -> Tensor:
+def head_weights(self: __torch__.Kernels, weight: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
   r = weight
   if (self).widened(weight, dims, ):
     r = torch.to(weight, 6)

@@ -15,7 +15,7 @@ def turn(self: __torch__.Kernels, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor
 
 # QK-norm: [factors, heads]. The factors are r with the reciprocal root mean square of each query and key head after it,
 # [B, S, 1 + H + K]. The heads are followed by query and key as they were before the norm, [B, S, H + 2 K + H + K, E].
-def normalized_heads(self: __torch__.Kernels, r_BS1: Tensor, all_BSHE: Tensor, gains: List[Tensor], dims: Tensor, eps: Tensor) -> List[Tensor]:
+def normalized_heads(self: __torch__.Kernels, r_BS1: Tensor, all_BSHE: Tensor, gains: List[Tensor], dims: List[int], eps: Tensor) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
   before = torch.slice(all_BSHE, 2, 0, H + K)
@@ -38,11 +38,9 @@ def normalized_heads_backward(self: __torch__.Kernels, dheads: Tensor, heads_BSH
 
 # [r, heads]: the reciprocal root mean squares of h, and query, key and value of all heads, [B, S, H + 2 K, E]. Query and key
 # are turned. With QK-norm both results are longer, as normalized_heads says.
-def attention_before(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
+def attention_before(self: __torch__.Kernels, h_BSD: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, dims: List[int], eps: Tensor) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
-  parts = (self).matmul_parts(matmul, dims, )
-  gains = (self).plain_parts(plain, dims, )
   r_BS1 = (self).reciprocal_rms(h_BSD, eps, )
   x = torch.to((self).normed(h_BSD, r_BS1, gains[0], ), ops.prim.dtype(parts[0]))
   qkv = (self).linear(x, torch.view(parts[0], [-1, (self).width(dims, )]), (self).present(parts[1], ), dims, )
@@ -55,7 +53,7 @@ def attention_before(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, pla
   return [results[0], results[1]]
 
 # Query [B, H, S, E], key and value [B, H, S, E]: key or value head k serves query heads k * groups .. (k + 1) * groups - 1.
-def query_key_value(self: __torch__.Kernels, heads_BSHE: Tensor, dims: Tensor) -> List[Tensor]:
+def query_key_value(self: __torch__.Kernels, heads_BSHE: Tensor, dims: List[int]) -> List[Tensor]:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
   query = torch.transpose(torch.slice(heads_BSHE, 2, 0, H), 1, 2)
@@ -83,7 +81,7 @@ def add_groups(self: __torch__.Kernels, x_BSHE: Tensor, kv: int) -> Tensor:
   return r
 
 # h + attended o.
-def add_attended(self: __torch__.Kernels, h_BSD: Tensor, attended_BHSE: Tensor, parts: List[Tensor], dims: Tensor) -> Tensor:
+def add_attended(self: __torch__.Kernels, h_BSD: Tensor, attended_BHSE: Tensor, parts: List[Tensor], dims: List[int]) -> Tensor:
   o = torch.to(torch.reshape(torch.transpose(attended_BHSE, 1, 2), [torch.size(h_BSD, 0), torch.size(h_BSD, 1), -1]), ops.prim.dtype(parts[2]))
   return (self).add_linear(h_BSD, o, torch.view(parts[2], [(self).width(dims, ), -1]), (self).present(parts[3], ), dims, )
 
@@ -154,9 +152,7 @@ def attend_apart_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Ten
       torch.add_((self).stretch(r[j], parts, i, int(j > 0), ), d[j])
   return r
 
-def attention_behind(self: __torch__.Kernels, h_BSD: Tensor, before: List[Tensor], attention: List[Tensor], matmul: Tensor, plain: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
-  parts = (self).matmul_parts(matmul, dims, )
-  gains = (self).plain_parts(plain, dims, )
+def attention_behind(self: __torch__.Kernels, h_BSD: Tensor, before: List[Tensor], attention: List[Tensor], parts: List[Tensor], gains: List[Tensor], dims: List[int], eps: Tensor) -> List[Tensor]:
   h1 = (self).add_attended(h_BSD, attention[0], parts, dims, )
   r1 = (self).reciprocal_rms(h1, eps, )
   y = (self).normed(h1, r1, gains[1], )
@@ -164,26 +160,28 @@ def attention_behind(self: __torch__.Kernels, h_BSD: Tensor, before: List[Tensor
 
 # Attention and the norm after it: [h1, y, r, heads, attended, log-sum-exps, r1]. h1 = h + attention, y = its norm; r and r1 are
 # the reciprocal root mean squares of h and h1.
-def attention_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor, eps: Tensor) -> List[Tensor]:
-  before = (self).attention_before(h_BSD, matmul, plain, cos, sin, dims, eps, )
+def attention_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor) -> List[Tensor]:
+  dims = (self).read_layout(layout, )
+  weights = (self).matmul_parts(matmul, dims, )
+  gains = (self).plain_parts(plain, dims, )
+  before = (self).attention_before(h_BSD, weights, gains, cos, sin, dims, eps, )
   qkv = (self).query_key_value(before[1], dims, )
   attention = (self).attend(qkv[0], qkv[1], qkv[2], True, )
-  return (self).attention_behind(h_BSD, before, attention, matmul, plain, dims, eps, )
+  return (self).attention_behind(h_BSD, before, attention, weights, gains, dims, eps, )
 
 # The same for rows in parts.
-def apart_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, dims: Tensor, eps: Tensor, parts: Tensor) -> List[Tensor]:
-  before = (self).attention_before(h_BSD, matmul, plain, cos, sin, dims, eps, )
+def apart_forward(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor, parts: Tensor) -> List[Tensor]:
+  dims = (self).read_layout(layout, )
+  weights = (self).matmul_parts(matmul, dims, )
+  gains = (self).plain_parts(plain, dims, )
+  before = (self).attention_before(h_BSD, weights, gains, cos, sin, dims, eps, )
   attention = (self).attend_apart((self).query_key_value(before[1], dims, ), parts, )
-  return (self).attention_behind(h_BSD, before, attention, matmul, plain, dims, eps, )
+  return (self).attention_behind(h_BSD, before, attention, weights, gains, dims, eps, )
 
 # Given the gradients of the layer's output and of y: that of h1 [B, S, D] and that of what attention gave [B, H, S, E].
-def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h1_BSD: Tensor, attended: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> List[Tensor]:
+def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h1_BSD: Tensor, attended: Tensor, r1: Tensor, parts: List[Tensor], gains: List[Tensor], sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> List[Tensor]:
   D = (self).width(dims, )
-  parts = (self).matmul_parts(matmul, dims, )
-  sums = (self).matmul_parts(sum_matmul, dims, )
-  gains = (self).plain_parts(plain, dims, )
-  gain_sums = (self).plain_parts(sum_plain, dims, )
-  T = ops.prim.dtype(matmul)
+  T = ops.prim.dtype(parts[0])
   dh1 = (self).norm_backward(dy_BSD, h1_BSD, r1, gains[1], gain_sums[1], g_BSD, mode, )
   dh1_ND = torch.to(torch.view(dh1, [-1, D]), T)
   o_ND = torch.to(torch.reshape(torch.transpose(attended, 1, 2), [torch.size(dh1_ND, 0), -1]), T)
@@ -193,15 +191,11 @@ def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
   return [dh1, torch.transpose(torch.view(do_ND, torch.size(torch.transpose(attended, 1, 2))), 1, 2)]
 
 # Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
-def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
+def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> Tensor:
   D = (self).width(dims, )
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
-  parts = (self).matmul_parts(matmul, dims, )
-  sums = (self).matmul_parts(sum_matmul, dims, )
-  gains = (self).plain_parts(plain, dims, )
-  gain_sums = (self).plain_parts(sum_plain, dims, )
-  T = ops.prim.dtype(matmul)
+  T = ops.prim.dtype(parts[0])
   r = torch.contiguous(torch.slice(factors, 2, 0, 1))
   dheads = torch.empty_like(torch.slice(heads_BSHE, 2, 0, H + 2 * K), memory_format=0)
   torch.copy_(torch.slice(dheads, 2, 0, H), torch.transpose(d[0], 1, 2))
@@ -219,24 +213,34 @@ def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD:
   return (self).norm_backward(dx, h_BSD, r, gains[0], gain_sums[0], dh1, mode, )
 
 # Given the gradients of the layer's output and of y, stores those of the attention's parameters and returns that of h.
-def attention_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor) -> Tensor:
-  gradients = (self).attended_gradients(g_BSD, dy_BSD, h1_BSD, attended, r1, matmul, plain, sum_matmul, sum_plain, mode, dims, )
+def attention_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
+  weights = (self).matmul_parts(matmul, dims, )
+  sums = (self).matmul_parts(sum_matmul, dims, )
+  gains = (self).plain_parts(plain, dims, )
+  gain_sums = (self).plain_parts(sum_plain, dims, )
+  gradients = (self).attended_gradients(g_BSD, dy_BSD, h1_BSD, attended, r1, weights, gains, sums, gain_sums, mode, dims, )
   dh1 = gradients[0]
   do_BHSE = gradients[1]
   d = (self).attend_backward(do_BHSE, (self).query_key_value(heads_BSHE, dims, ), attended, lse, True, )
-  return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, matmul, plain, cos, sin, sum_matmul, sum_plain, mode, dims, )
+  return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, weights, gains, cos, sin, sums, gain_sums, mode, dims, )
 
 # The same for rows in parts.
-def apart_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, dims: Tensor, parts: Tensor) -> Tensor:
-  gradients = (self).attended_gradients(g_BSD, dy_BSD, h1_BSD, attended, r1, matmul, plain, sum_matmul, sum_plain, mode, dims, )
+def apart_backward(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h_BSD: Tensor, h1_BSD: Tensor, r: Tensor, heads_BSHE: Tensor, attended: Tensor, lse: Tensor, r1: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, sum_matmul: Tensor, sum_plain: Tensor, mode: Tensor, layout: Tensor, parts: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
+  weights = (self).matmul_parts(matmul, dims, )
+  sums = (self).matmul_parts(sum_matmul, dims, )
+  gains = (self).plain_parts(plain, dims, )
+  gain_sums = (self).plain_parts(sum_plain, dims, )
+  gradients = (self).attended_gradients(g_BSD, dy_BSD, h1_BSD, attended, r1, weights, gains, sums, gain_sums, mode, dims, )
   dh1 = gradients[0]
   do_BHSE = gradients[1]
   d = (self).attend_apart_backward(do_BHSE, (self).query_key_value(heads_BSHE, dims, ), attended, lse, parts, )
-  return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, matmul, plain, cos, sin, sum_matmul, sum_plain, mode, dims, )
+  return (self).heads_backward(dh1, d, h_BSD, r, heads_BSHE, weights, gains, cos, sin, sums, gain_sums, mode, dims, )
 
 # Attention of one sequence's S new positions to all so far. Keys and values of positions past .. past + S are written into
 # its cache [1, K, T, E].
-def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, values: Tensor, past: int, dims: Tensor) -> Tensor:
+def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, values: Tensor, past: int, dims: List[int]) -> Tensor:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
   S = torch.size(heads_1SHE, 1)
@@ -256,11 +260,12 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
 
 # A layer on new positions of several sequences. caches = keys of each, then values of each; rows of h beyond them are idle.
 # What one row's attention computes depends on that row alone, all else on the number of rows.
-def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, dims: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
+def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, layout: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
+  dims = (self).read_layout(layout, )
   parts = (self).matmul_parts(matmul, dims, )
   plains = (self).plain_parts(plain, dims, )
   n = torch.len(caches) // 2
-  heads_BSHE = (self).attention_before(h_BSD, matmul, plain, cos, sin, dims, eps, )[1]
+  heads_BSHE = (self).attention_before(h_BSD, parts, plains, cos, sin, dims, eps, )[1]
   if torch.size(h_BSD, 0) == 1:
     attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
   else:
@@ -271,14 +276,14 @@ def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   h1 = (self).add_attended(h_BSD, attended, parts, dims, )
   y = (self).normed(h1, (self).reciprocal_rms(h1, eps, ), plains[1], )
   if not (self).senet(dims, ) and (self).mixture_kind(dims, ) < 2:
-    r = (self).dense_forward(y, h1, matmul, dims, )[0]
+    r = (self).dense(y, h1, (self).feed_forward_parts(parts, ), dims, )[0]
   elif (self).mixture_kind(dims, ) < 2:
-    r = torch.add(h1, (self).mixture(y, (self).feed_forward_parts(matmul, dims, ), torch.slice(plains, 2), dims, ))
+    r = torch.add(h1, (self).mixture(y, (self).feed_forward_parts(parts, ), torch.slice(plains, 2), dims, ))
   else:
     # A mixture over whole sequences multiplies batches of matrices, and there a place has bits of its own.
     r = h1
     for b in range(n):
-      mixed = (self).mixture(torch.slice(y, 0, b, b + 1), (self).feed_forward_parts(matmul, dims, ), torch.slice(plains, 2), dims, )
+      mixed = (self).mixture(torch.slice(y, 0, b, b + 1), (self).feed_forward_parts(parts, ), torch.slice(plains, 2), dims, )
       torch.add_(torch.slice(r, 0, b, b + 1), mixed)
   return r
 

@@ -1,65 +1,67 @@
-# What the kernels know of a model. KernelLayout.java writes dims, and only this file indexes it.
+# What the kernels know of a model. KernelLayout.java writes the tensor layout. A kernel that Java calls reads it
+# once into the list dims, because each element read from a tensor costs two operators. Only this file indexes dims.
 # A layer has two flat vectors, whose parts are those of LayerPart.java. A part that the model lacks has length 0.
 # matmul, in the type of all products: 0 q, k, v weights; 1 their biases; 2 o; 3 its bias; from 4 on the feed-forward parts.
 # The feed-forward parts: 0 matrices from D to I; 1 matrices from I to D; 2 router; 3 its bias; 4 biases of 0; 5 bias of 1.
 # plain, always fp32: 0 input gain; 1 post-attention gain; 2 phi; 3 its scale; 4 query gain; 5 key gain.
 
-def width(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[0])
+def read_layout(self: __torch__.Kernels, layout: Tensor) -> List[int]:
+  return annotate(List[int], layout.tolist())
 
-def query_heads(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[1])
+def width(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[0]
 
-def kv_heads(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[2])
+def query_heads(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[1]
+
+def kv_heads(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[2]
 
 # Of one mlp.
-def inner_width(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[3])
+def inner_width(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[3]
 
-def experts(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[4])
+def experts(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[4]
 
 # Of one expert.
-def slots(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[5])
+def slots(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[5]
 
 # 0 raw, 1 .. 3 softmoe_v1 .. v3.
-def mixture_kind(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[6])
+def mixture_kind(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[6]
 
-def senet(self: __torch__.Kernels, dims: Tensor) -> bool:
-  return int(dims[7]) == 1
+def senet(self: __torch__.Kernels, dims: List[int]) -> bool:
+  return dims[7] == 1
 
 # Whether bf16 products are made in fp32.
-def widens(self: __torch__.Kernels, dims: Tensor) -> bool:
-  return int(dims[8]) == 1
+def widens(self: __torch__.Kernels, dims: List[int]) -> bool:
+  return dims[8] == 1
 
-def head_size(self: __torch__.Kernels, dims: Tensor) -> int:
-  return int(dims[9])
+def head_size(self: __torch__.Kernels, dims: List[int]) -> int:
+  return dims[9]
 
 # Whether each query head and key head passes an RMSNorm.
-def normalizes_heads(self: __torch__.Kernels, dims: Tensor) -> bool:
-  return int(dims[24]) != 0
+def normalizes_heads(self: __torch__.Kernels, dims: List[int]) -> bool:
+  return dims[24] != 0
 
-def part_sizes(self: __torch__.Kernels, dims: Tensor, first: int, end: int) -> List[int]:
-  return annotate(List[int], torch.slice(dims, 0, first, end).tolist())
+def feed_forward_sizes(self: __torch__.Kernels, dims: List[int]) -> List[int]:
+  return torch.slice(dims, 14, 20)
 
-def feed_forward_sizes(self: __torch__.Kernels, dims: Tensor) -> List[int]:
-  return (self).part_sizes(dims, 14, 20, )
+def matmul_parts(self: __torch__.Kernels, matmul: Tensor, dims: List[int]) -> List[Tensor]:
+  return torch.split_with_sizes(matmul, torch.slice(dims, 10, 20))
 
-def matmul_parts(self: __torch__.Kernels, matmul: Tensor, dims: Tensor) -> List[Tensor]:
-  return torch.split_with_sizes(matmul, (self).part_sizes(dims, 10, 20, ))
+def plain_parts(self: __torch__.Kernels, plain: Tensor, dims: List[int]) -> List[Tensor]:
+  return torch.split_with_sizes(plain, torch.slice(dims, 20, 26))
 
-def plain_parts(self: __torch__.Kernels, plain: Tensor, dims: Tensor) -> List[Tensor]:
-  return torch.split_with_sizes(plain, (self).part_sizes(dims, 20, 26, ))
-
-def feed_forward_parts(self: __torch__.Kernels, matmul: Tensor, dims: Tensor) -> List[Tensor]:
-  return torch.slice((self).matmul_parts(matmul, dims, ), 4)
+def feed_forward_parts(self: __torch__.Kernels, parts: List[Tensor]) -> List[Tensor]:
+  return torch.slice(parts, 4)
 
 # The feed-forward parts as one vector.
-def mixture_matrices(self: __torch__.Kernels, matmul: Tensor, dims: Tensor) -> Tensor:
-  return torch.slice(matmul, 0, torch.sum((self).part_sizes(dims, 10, 14, )))
+def mixture_matrices(self: __torch__.Kernels, matmul: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
+  return torch.slice(matmul, 0, torch.sum(torch.slice(dims, 10, 14)))
 
 # A part, or None where the model lacks it.
 def present(self: __torch__.Kernels, part: Tensor) -> Optional[Tensor]:

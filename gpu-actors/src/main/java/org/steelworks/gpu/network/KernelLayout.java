@@ -13,7 +13,7 @@ final class KernelLayout {
     private KernelLayout() {}
 
     /**
-     * The kernels' {@code dims} argument. Kernel texts of earlier builds read it too, so new values are appended.
+     * The kernels' {@code layout} argument. Kernel texts of earlier builds read it too, so new values are appended.
      *
      * @param widened whether bf16 products are made in fp32
      */

@@ -17,9 +17,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -74,15 +78,39 @@ class SameResultsTest {
     /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
     @Test
     void shouldFineTuneWithTheBitsOfTheKeptText() {
+        checkAgainst(
+                KeptKernels.FINE_TUNING,
+                VARIANTS.stream()
+                        .map(variant -> ParameterTable.of(ApartDeviceTest.setup(variant, TrainSpec.Precision.FP32)
+                                .model()))
+                        .toList());
+    }
+
+    /** Runs of these families have the same fingerprints as others, but the older texts cannot compute them. */
+    @Test
+    void shouldKeepTheBitsOfBiasesQkNormAndCutEmbeddings() {
+        ModelSpec llama = TestModels.small()
+                .attentionBias(AttentionSpec.Bias.ALL)
+                .feedForward(FeedForwardSpec.swiGlu(24, true))
+                .build();
+        ModelSpec qwen3 = TestModels.small()
+                .attentionBias(AttentionSpec.Bias.NONE)
+                .heads(4, 2)
+                .headSize(24)
+                .qkNorm(true)
+                .build();
+
+        checkAgainst(KeptKernels.FAMILIES, List.of(ParameterTable.of(llama), ParameterTable.of(qwen3, 20_000)));
+    }
+
+    private static void checkAgainst(String keptText, List<ParameterTable> tables) {
         OnDevice.run(library -> {
             try (KernelLibrary kept =
-                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(KeptKernels.FINE_TUNING))) {
-                for (String variant : VARIANTS) {
+                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(keptText))) {
+                for (ParameterTable table : tables) {
                     for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
-                        ParameterTable table = ParameterTable.of(
-                                ApartDeviceTest.setup(variant, precision).model());
                         assertThat(fineTune(library, table, precision))
-                                .as("%s %s", variant, precision)
+                                .as("%s %s", table.spec(), precision)
                                 .isEqualTo(fineTune(kept, table, precision));
                     }
                 }
