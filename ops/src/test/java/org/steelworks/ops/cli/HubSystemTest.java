@@ -9,8 +9,12 @@ import static org.steelworks.ops.hub.LocalHub.SECOND;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +26,8 @@ import org.steelworks.ops.hub.LocalHub;
 /** Hub names on the command line. Each command is a process, because the settings are environment variables. */
 @Timeout(600)
 class HubSystemTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
     @TempDir
     Path folder;
 
@@ -34,6 +40,16 @@ class HubSystemTest {
         server = new LocalHub();
         files = LocalHub.tinyModel(folder.resolve("model"));
         server.push("main", FIRST, files);
+        Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(16));
+        Files.writeString(
+                folder.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: acme/tiny}
+                data: {train: [{path: rows.jsonl}]}
+                train: {steps: 4, global_batch: 4, micro_batch: 2, precision: fp32}
+                checkpoint: {every_steps: 2}
+                """);
     }
 
     @AfterEach
@@ -41,16 +57,20 @@ class HubSystemTest {
         server.close();
     }
 
-    /** Standard output and error of a command that ends with that code. */
-    private String steel(int exitCode, String line) throws Exception {
-        Path log = folder.resolve("log");
+    private Process launch(String line, Path log) throws IOException {
         ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), List.of(line.split(" ")))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().keySet().removeIf(name -> name.matches("(?i)(HF|HUGGING|TRANSFORMERS).*|.*_proxy"));
         builder.environment().putAll(server.settings(folder.resolve(home)).environment());
-        Process process = builder.start();
+        return builder.start();
+    }
+
+    /** Standard output and error of a command that ends with that code. */
+    private String steel(int exitCode, String line) throws Exception {
+        Path log = folder.resolve("log");
+        Process process = launch(line, log);
         try {
             assertThat(process.waitFor()).as(Files.readString(log)).isEqualTo(exitCode);
         } finally {
@@ -72,16 +92,6 @@ class HubSystemTest {
     @Test
     @Tag("long")
     void aRunResumesWithoutTheHubAfterTheBranchMoved() throws Exception {
-        Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(16));
-        Files.writeString(
-                folder.resolve("sft.yaml"),
-                """
-                kind: sft
-                model: {init: acme/tiny}
-                data: {train: [{path: rows.jsonl}]}
-                train: {steps: 4, global_batch: 4, micro_batch: 2, precision: fp32}
-                checkpoint: {every_steps: 2}
-                """);
         steel(0, "data show sft.yaml");
         steel(0, "plan sft.yaml");
         assertThat(server.downloads()).noneMatch(LocalHub.Seen::cdn);
@@ -106,6 +116,54 @@ class HubSystemTest {
         steel(0, "train sft.yaml --dir hub --workers 1 --resume");
         assertThat(server.seen).isEmpty();
         new TrainedRun(folder.resolve("hub")).assertSameAs(local, 4);
+    }
+
+    /** The short forms are in {@code HubJobsTest}. */
+    @Test
+    @Tag("long")
+    void aClusterDownloadsOnceAndAnswersMeanwhile() throws Exception {
+        Files.createDirectories(folder.resolve("gsm"));
+        for (String split : List.of("train", "test")) {
+            Files.writeString(
+                    folder.resolve("gsm/" + split + ".jsonl"), "{\"question\": \"1+1\", \"answer\": \"#### 2\"}\n");
+        }
+        Files.writeString(
+                folder.resolve("both.yaml"),
+                """
+                kind: pipeline
+                stages:
+                  - {kind: eval, eval: {model: acme/tiny, tokenizer: acme/tiny, tasks: [gsm8k], data: gsm, few_shot: 0}}
+                  - sft.yaml
+                """);
+        CountDownLatch go = new CountDownLatch(1);
+        server.fault = exchange -> {
+            if (server.asksForWeights(exchange)) {
+                go.await();
+            }
+            return false;
+        };
+        Path log = folder.resolve("up.log");
+        Process node = launch("up --workers 1 --dir cluster --port 0 --no-save", log);
+        try {
+            Awaitility.await().atMost(PATIENCE).until(() -> Files.readString(log)
+                    .contains("Submit with"));
+            String url = Files.readString(log).replaceFirst("(?s).*Cluster (http\\S+).*", "$1");
+            Path token = folder.resolve("cluster/node/token");
+            Callable<String> job = () -> CliRun.of("job", "pipeline-0001", "--cluster", url, "--token-file", token)
+                    .out();
+            home = "client";
+            steel(0, "submit both.yaml --cluster " + url + " --token-file " + token);
+            Awaitility.await().atMost(PATIENCE).until(job, said -> said.contains("downloading " + NAME));
+            go.countDown();
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(job, said -> said.matches("(?s).*(succeeded|failed).*"));
+            assertThat(job.call()).contains("succeeded");
+            assertThat(server.downloads()).filteredOn(LocalHub.Seen::cdn).hasSize(1);
+        } finally {
+            SteelProcess.kill(node);
+        }
     }
 
     private String lastCheckpoint() {
