@@ -57,7 +57,7 @@ final class ActivationPlan {
     /** Input, h1, qkv, attended values, log-sum-exp, two norms, and the feed-forward part. */
     private long keptByLayer() {
         AttentionSpec heads = spec.attention();
-        long attention = FP32 * (2 * d + heads.heads() + 2) + product * 2 * (heads.queryWidth() + heads.kvWidth());
+        long attention = FP32 * (2 * d + heads.heads() + 2) + product * 2L * (heads.queryWidth() + heads.kvWidth());
         if (heads.qkNorm()) {
             // query and key before their norm, and its factor for each head
             attention +=
