@@ -23,7 +23,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
-            "steel test [--goldens DIR] runs all tests of the project.",
+            "steel test [--goldens DIR] runs the tests of the project; steel test --real those with a real model.",
             "A model or tokenizer may be a hub name, owner/name[@revision]. It is downloaded once, into the cache of"
                     + " huggingface_hub; HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE apply.",
             "steel COMMAND --help tells more about a command.",

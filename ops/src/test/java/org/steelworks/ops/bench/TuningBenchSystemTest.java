@@ -36,6 +36,21 @@ class TuningBenchSystemTest {
     }
 
     @Test
+    void aGivenModelIsMeasuredBesideItsPlan() throws IOException {
+        UntrainedFolder.write(TINY, dir);
+        JsonNode report = new ModelTuningBench(
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 1, 1, null, 1, line -> {})
+                .run(dir);
+
+        assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
+        assertThat(report.at("/steel/all_processes_peak_mib").asLong())
+                .isGreaterThan(report.at("/steel/peak_mib").asLong());
+        assertThat(report.path("plan"))
+                .hasSize(3)
+                .allMatch(figure -> figure.path("ratio").asDouble() > 0);
+    }
+
+    @Test
     void answersAreWrittenAndLearntFrom() throws IOException {
         JsonNode report = new RolloutBench(TestLauncher.write(dir, 0), TINY, 1, 2, 4, null, 1, line -> {}).run(dir);
 

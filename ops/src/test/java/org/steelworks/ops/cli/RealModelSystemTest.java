@@ -1,0 +1,264 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * SmolLM2-135M-Instruct, named as on the hub, through the commands. {@code tools/make_real_model_cases.py} computes the expected
+ * values with transformers. Run by {@code steel test --real}.
+ */
+@Tag("real")
+class RealModelSystemTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();
+    private static final int SFT_STEPS = 6;
+    /** Only ends a test whose command hangs. */
+    private static final Duration DEADLINE = Duration.ofMinutes(15);
+    /**
+     * Both sides compute in fp32 with other orders of summation, and AdamW turns the rounding of a gradient near zero into a
+     * full update. A wrong token, mask or rate changes a loss by more than 0.01.
+     */
+    private static final double LOSS_TOLERANCE = 2e-3;
+    /** The same causes, for gradient norms of 10 to 50, in percent. */
+    private static final double NORM_TOLERANCE = 0.5;
+
+    private static JsonNode expected;
+    private static String model;
+
+    @TempDir
+    private Path folder;
+
+    @BeforeAll
+    static void readExpected() throws IOException {
+        expected = JSON.readTree(CASES.resolve("expected.json").toFile());
+        model = expected.path("model").asText();
+    }
+
+    @Test
+    void generatesTheTokensOfTransformersAndStops() throws Exception {
+        assertAnswer(model, expected.path("answer"));
+    }
+
+    @Test
+    void sftFollowsTransformersSurvivesAKilledWorkerAndExportsALlama() throws Exception {
+        TrainedRun calm = train("sft");
+        assertSteps(calm, expected.at("/sft/steps"));
+        assertThat(generations(calm))
+                .as("generations of the run without faults")
+                .isEqualTo(1);
+
+        TrainedRun killed = trainAndKillAWorker();
+        assertThat(generations(killed)).isGreaterThan(1);
+        killed.assertSameAs(calm, SFT_STEPS);
+        assertSteps(killed, expected.at("/sft/steps"));
+
+        Path export = folder.resolve("export");
+        steel("export", killed.dir(), "--out", export);
+        JsonNode config = JSON.readTree(export.resolve("config.json").toFile());
+        assertThat(config.path("model_type").asText()).isEqualTo("llama");
+        assertThat(config.at("/architectures/0").asText()).isEqualTo("LlamaForCausalLM");
+        assertThat(config.path("attention_bias").asBoolean()).isFalse();
+        JsonNode answer = expected.at("/sft/answer");
+        JsonNode ends =
+                JSON.readTree(export.resolve("generation_config.json").toFile()).path("eos_token_id");
+        assertThat(ends.isArray() ? ends : List.of(ends))
+                .contains(answer.path("ids").get(answer.path("ids").size() - 1));
+        assertAnswer(export, answer);
+        Files.writeString(folder.resolve("stdin"), answer.path("question").asText() + "\n");
+        assertThat(steel("chat", killed.dir(), "--greedy").strip())
+                .isEqualTo(answer.path("text").asText());
+    }
+
+    @Test
+    void dpoFollowsTransformers() throws Exception {
+        assertSteps(train("dpo"), expected.at("/dpo/steps"));
+    }
+
+    /** Sampled answers have no counterpart in transformers; the greedy answer of the first validation has. */
+    @Test
+    void grpoRewardsTheAnswerOfTransformersAndLearns() throws Exception {
+        TrainedRun run = train("grpo");
+
+        List<JsonNode> steps = lines(run.dir().resolve("metrics.jsonl"));
+        assertThat(steps).hasSize(2);
+        JsonNode first = steps.get(0);
+        assertThat(number(first, "validation_reward_before"))
+                .as("reward.sh gives the length of the answer")
+                .isEqualTo(expected.at("/grpo/validation_answer").asText().length());
+        assertThat(number(first, "reward_std")).isPositive();
+        assertThat(number(first, "grad_norm")).isPositive();
+        assertThat(number(first, "kl")).as("the model is its own reference").isZero();
+        assertThat(number(steps.get(1), "kl")).isPositive();
+        assertThat(generations(run)).isEqualTo(1);
+    }
+
+    @Test
+    void evalGivesTheLikelihoodsOfTransformers() throws Exception {
+        Path data = folder.resolve("data");
+        Files.copy(
+                CASES.resolve("astronomy_test.csv"),
+                Files.createDirectories(data.resolve("mmlu/test")).resolve("astronomy_test.csv"));
+        int block = expected.at("/eval/block").asInt();
+        steel(
+                "pack",
+                "--in",
+                CASES.resolve("text.jsonl"),
+                "--tokenizer",
+                model,
+                "--block",
+                block,
+                "--out",
+                data.resolve("ppl"));
+        Path out = folder.resolve("scores");
+
+        steel(
+                "eval",
+                "--model",
+                model,
+                "--tasks=mmlu,ppl",
+                "--style=lm-eval",
+                "--partial",
+                "--limit=2",
+                "--data",
+                data,
+                "--out",
+                out);
+
+        assertThat(number(samples(out, "ppl").get(0), "loss"))
+                .isCloseTo(number(expected.path("eval"), "loss"), within(LOSS_TOLERANCE));
+        List<JsonNode> questions = samples(out, "mmlu");
+        JsonNode letters = expected.at("/eval/letters");
+        assertThat(questions).hasSize(letters.size());
+        for (int question = 0; question < letters.size(); question++) {
+            for (int letter = 0; letter < 4; letter++) {
+                assertThat(questions
+                                .get(question)
+                                .at("/filtered_resps/" + letter + "/0")
+                                .asDouble())
+                        .isCloseTo(letters.get(question).get(letter).asDouble(), within(LOSS_TOLERANCE));
+            }
+        }
+    }
+
+    private void assertAnswer(Object asked, JsonNode answer) throws Exception {
+        String question = answer.path("question").asText();
+        String limit = "--max-new-tokens=" + expected.path("max_new_tokens");
+        JsonNode written = JSON.readTree(
+                steel("generate", "--model", asked, "--chat", "--greedy", "--json", limit, "--prompt", question));
+        for (String field : List.of("prompt_ids", "ids", "text")) {
+            assertThat(written.path(field))
+                    .as("%s of commit %s", field, expected.path("commit"))
+                    .isEqualTo(answer.path(field));
+        }
+        assertThat(written.path("finish_reason").asText()).isEqualTo("stop_token");
+    }
+
+    /** Compares every field that transformers computed. */
+    private static void assertSteps(TrainedRun run, JsonNode steps) throws IOException {
+        List<JsonNode> metrics = lines(run.dir().resolve("metrics.jsonl"));
+        assertThat(metrics).hasSize(steps.size());
+        for (int step = 0; step < steps.size(); step++) {
+            for (Map.Entry<String, JsonNode> field : steps.get(step).properties()) {
+                var found = assertThat(number(metrics.get(step), field.getKey()))
+                        .as("%s of step %s", field.getKey(), step + 1);
+                if (field.getKey().equals("grad_norm")) {
+                    found.isCloseTo(field.getValue().asDouble(), withinPercentage(NORM_TOLERANCE));
+                } else {
+                    found.isCloseTo(field.getValue().asDouble(), within(LOSS_TOLERANCE));
+                }
+            }
+        }
+    }
+
+    private TrainedRun train(String kind) throws Exception {
+        TrainedRun run = new TrainedRun(folder.resolve(kind));
+        steel("train", CASES.resolve(kind + ".yaml"), "--dir", run.dir(), "--workers", 1);
+        return run;
+    }
+
+    private TrainedRun trainAndKillAWorker() throws Exception {
+        TrainedRun run = new TrainedRun(folder.resolve("killed"));
+        Process node = start("train", CASES.resolve("sft.yaml"), "--dir", run.dir(), "--workers", 2);
+        try {
+            await("the first step").atMost(DEADLINE).until(() -> run.steps() > 0 || !node.isAlive());
+            List<ProcessHandle> workers = node.children().toList();
+            assertThat(workers).as(Files.readString(folder.resolve("stderr"))).hasSize(2);
+            workers.get(0).destroyForcibly();
+            finish(node);
+        } finally {
+            node.destroyForcibly();
+        }
+        return run;
+    }
+
+    /** Runs a command, which must succeed, and returns its standard output. */
+    private String steel(Object... arguments) throws Exception {
+        return finish(start(arguments));
+    }
+
+    private Process start(Object... arguments) throws IOException {
+        Path input = folder.resolve("stdin");
+        return SteelProcess.builder(List.of("-XX:+UseSerialGC"), List.of(arguments))
+                .redirectInput((Files.exists(input) ? input : Path.of("/dev/null")).toFile())
+                .redirectOutput(folder.resolve("stdout").toFile())
+                .redirectError(folder.resolve("stderr").toFile())
+                .start();
+    }
+
+    private String finish(Process process) throws Exception {
+        try {
+            boolean ended = process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+            assertThat(ended && process.exitValue() == 0)
+                    .as("%s", Files.readString(folder.resolve("stderr")))
+                    .isTrue();
+            return Files.readString(folder.resolve("stdout"));
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private static long generations(TrainedRun run) throws IOException {
+        return lines(run.dir().resolve("events.jsonl")).stream()
+                .filter(event -> event.path("type").asText().equals("generation"))
+                .count();
+    }
+
+    private static List<JsonNode> samples(Path out, String task) throws IOException {
+        try (Stream<Path> files = Files.walk(out)) {
+            return lines(files.filter(file -> file.getFileName().toString().startsWith("samples_" + task))
+                    .findFirst()
+                    .orElseThrow());
+        }
+    }
+
+    private static double number(JsonNode line, String field) {
+        assertThat(line.path(field).isNumber()).as("%s in %s", field, line).isTrue();
+        return line.path(field).asDouble();
+    }
+
+    private static List<JsonNode> lines(Path file) throws IOException {
+        List<JsonNode> lines = new ArrayList<>();
+        for (String line : Files.readAllLines(file)) {
+            lines.add(JSON.readTree(line));
+        }
+        return lines;
+    }
+}
