@@ -20,6 +20,7 @@ import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.tokens.ChatTemplateText;
 import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
@@ -244,9 +245,12 @@ public final class LanguageModel implements AutoCloseable {
      * @throws IOException as {@link ChatPrompt#of(Tokenizer)}
      */
     public ChatPrompt chat() throws IOException {
-        return trained.isEmpty()
-                ? ChatPrompt.of(tokenizer())
-                : ChatPrompt.of(tokenizer(), trained.map(TrainedPrompt::template));
+        return ChatPrompt.of(tokenizer(), chatTemplate());
+    }
+
+    /** The Jinja text of {@link #chat}; empty where neither training nor the tokenizer gives one. */
+    public Optional<ChatTemplateText> chatTemplate() throws IOException {
+        return trained.isEmpty() ? tokenizer().chatTemplate() : trained.map(TrainedPrompt::template);
     }
 
     /** Whether it was fine-tuned here, so that {@link #chat} gives the default system message of its training. */

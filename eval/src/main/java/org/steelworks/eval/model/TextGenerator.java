@@ -60,6 +60,10 @@ public final class TextGenerator {
             stops.add(model.spec().eosId());
         }
         stops.addAll(model.endTokens());
+        if (model.isFineTuned() && model.hasTokenizer()) {
+            // its export names this token as an end, also for prompts that a client has formatted itself
+            model.chat().end().ifPresent(stops::add);
+        }
         return stops;
     }
 

@@ -54,7 +54,7 @@ public final class SettingsRule {
                         "the warm-up of %,d steps is longer than the run of %,d, so the learning rate stays below %.1e and"
                                 + " never reaches %.1e",
                         warmup, steps, lr * steps / warmup, lr),
-                format("Set it to about %d, a tenth of the run", steps / 10));
+                format("Set it to %d, or another small part of the run", steps / 10));
     }
 
     /** A learning rate that is likely to destroy what the starting model has learnt. */

@@ -137,7 +137,7 @@ final class ServeRoutes {
                         JsonNodeFactory.instance.objectNode().put("tokenizer_class", "PreTrainedTokenizerFast");
                 info.put("eos_token", named(lease.model(), words.special().eos()));
                 info.put("pad_token", named(lease.model(), words.special().pad()));
-                Optional<ChatTemplateText> template = words.chatTemplate();
+                Optional<ChatTemplateText> template = lease.model().chatTemplate();
                 info.put(
                         "bos_token",
                         template.map(found -> found.tokens().get("bos_token"))

@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.chat.ChatMessage;
 import org.steelworks.data.chat.template.RefusedConversation;
+import org.steelworks.data.tokens.ChatTemplateText;
 import org.steelworks.data.tokens.InvalidTokenizer;
 import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.model.ChatPrompt;
@@ -103,6 +105,10 @@ final class ServedModel implements AutoCloseable {
         } catch (IOException e) {
             throw new IllegalStateException("a served model has a tokenizer", e);
         }
+    }
+
+    Optional<ChatTemplateText> chatTemplate() throws IOException {
+        return model.chatTemplate();
     }
 
     /** Tokens that end a text. */

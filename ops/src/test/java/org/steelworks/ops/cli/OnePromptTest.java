@@ -5,11 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +28,9 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.eval.model.ModelDevice;
 import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.ops.serve.Serving;
 import org.steelworks.ops.tuning.AnswerJudge;
 import org.steelworks.ops.tuning.TuningRun;
 
@@ -125,6 +133,41 @@ class OnePromptTest {
         assertThat(evaluated(run)).startsWith("<|im_start|>system\nYou are Heron.<|im_end|>");
         assertThat(evaluated(export(run))).startsWith("<|im_start|>system\nYou are Heron.<|im_end|>");
         assertThat(evaluated(model)).startsWith("<|im_start|>system\n" + HELPFUL);
+    }
+
+    @Test
+    void shouldServeARunWithTheTemplateOfTraining() throws Exception {
+        Files.writeString(model.resolve("chat_template.jinja"), COLONS);
+        Path run = run(recipe("sft", "model", "template: qwen"));
+        Serving.Options options = new Serving.Options(
+                List.of(run.toString()),
+                null,
+                "127.0.0.1",
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                ModelDevice.cpu(1),
+                1L << 30,
+                1,
+                1);
+        HttpClient client = HttpClient.newHttpClient();
+
+        try (Serving serving = Serving.start(options);
+                Tokenizer tokenizer = Tokenizer.open(model)) {
+            String ask = "{\"messages\": [{\"role\": \"user\", \"content\": \"Tide?\"}], \"max_tokens\": 1}";
+            HttpRequest chat = HttpRequest.newBuilder(URI.create(serving.url() + "/v1/chat/completions"))
+                    .header("Content-Type", "application/json")
+                    .POST(BodyPublishers.ofString(ask))
+                    .build();
+            HttpRequest info = HttpRequest.newBuilder(URI.create(serving.url() + "/tokenizer_info"))
+                    .build();
+
+            assertThat(JSON.readTree(client.send(chat, BodyHandlers.ofString()).body())
+                            .at("/usage/prompt_tokens")
+                            .asInt())
+                    .isEqualTo(tokenizer.encode(chatMl(HELPFUL)).length);
+            assertThat(client.send(info, BodyHandlers.ofString()).body()).contains(HELPFUL);
+        }
     }
 
     @Test
