@@ -30,7 +30,7 @@ public record ModelTuningBench(
     private static final int MICRO_BATCH = 4;
     private static final int BATCH = 8;
     private static final int MIN_WORDS = 40;
-    private static final int MAX_WORDS = 240;
+    private static final int MAX_WORDS = 200;
     private static final long SEED = 1;
     private static final double MEBI = 1 << 20;
     /** Common words, so that most tokenizers make one token of each. */
