@@ -1,7 +1,6 @@
 package org.steelworks.checkpoint.actor;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +13,6 @@ import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
-import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.format.CheckpointFacts;
@@ -27,6 +25,8 @@ import org.steelworks.checkpoint.format.FormatException;
  * schedule. Messages of a step that is not being saved are dropped and counted, except that groups may come before their
  * {@link Begin}: those of one step to come are kept.
  *
+ * <p>A save has no time limit here. The coordinator abandons one whose parts will not come.
+ *
  * <p>States: idle → collecting ({@code Begin}) → waiting for the ledger (last group) → idle (published or failed).
  *
  * <p>Blocks on the disk: spawn on the blocking dispatcher.
@@ -34,8 +34,6 @@ import org.steelworks.checkpoint.format.FormatException;
 public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Command> {
     /** Members whose groups are kept before their save begins. */
     static final int MAX_EARLY_GROUPS = 4096;
-
-    private static final String DEADLINE = "deadline";
 
     public sealed interface Command {}
 
@@ -45,8 +43,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
      * @param generation in which the members write; groups of another one are dropped
      * @param facts what the checkpoint will say of itself
      * @param members who will send a group; those without a primary bucket send none
+     * @param timed whether it is a checkpoint of {@code checkpoint.every_minutes}
      */
-    public record Begin(long generation, CheckpointFacts facts, Set<String> members, ActorRef<Answer> replyTo)
+    public record Begin(
+            long generation, CheckpointFacts facts, Set<String> members, boolean timed, ActorRef<Answer> replyTo)
             implements Command {
         public Begin {
             members = Set.copyOf(members);
@@ -65,8 +65,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private record LedgerDurable(Save save, long through) implements Command {}
 
     private record LedgerFailed(Save save, String reason) implements Command {}
-
-    private record DeadlinePassed(Save save) implements Command {}
 
     public sealed interface Answer {
         long step();
@@ -114,8 +112,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
 
     private final CheckpointPublisher publisher;
     private final LedgerGate ledger;
-    private final Duration deadline;
-    private final TimerScheduler<Command> timers;
     private final Map<String, PartWritten> early = new LinkedHashMap<>();
     private long earlyStep = -1;
     private Save save;
@@ -129,13 +125,8 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         KEEP
     }
 
-    /**
-     * Creates the behaviour.
-     *
-     * @param deadline longest time from {@code Begin} to publication; past it the save fails
-     */
-    public static Behavior<Command> create(
-            CheckpointPublisher publisher, LedgerGate ledger, Duration deadline, Leftovers leftovers) {
+    /** Creates the behaviour. */
+    public static Behavior<Command> create(CheckpointPublisher publisher, LedgerGate ledger, Leftovers leftovers) {
         return Behaviors.setup(context -> {
             if (leftovers == Leftovers.CLEAR) {
                 List<String> cleared = publisher.catalog().clearTemporary(Long.MAX_VALUE);
@@ -143,21 +134,14 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
                     context.getLog().info("removed unfinished checkpoints {}", cleared);
                 }
             }
-            return Behaviors.withTimers(timers -> new CheckpointKeeper(context, publisher, ledger, deadline, timers));
+            return new CheckpointKeeper(context, publisher, ledger);
         });
     }
 
-    private CheckpointKeeper(
-            ActorContext<Command> context,
-            CheckpointPublisher publisher,
-            LedgerGate ledger,
-            Duration deadline,
-            TimerScheduler<Command> timers) {
+    private CheckpointKeeper(ActorContext<Command> context, CheckpointPublisher publisher, LedgerGate ledger) {
         super(context);
         this.publisher = publisher;
         this.ledger = ledger;
-        this.deadline = deadline;
-        this.timers = timers;
     }
 
     @Override
@@ -169,7 +153,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
                 .onMessage(Abandon.class, this::onAbandon)
                 .onMessage(LedgerDurable.class, this::onLedgerDurable)
                 .onMessage(LedgerFailed.class, this::onLedgerFailed)
-                .onMessage(DeadlinePassed.class, this::onDeadlinePassed)
                 .build();
     }
 
@@ -189,7 +172,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             early.values().forEach(this::accept);
         }
         forgetEarly(step);
-        timers.startSingleTimer(DEADLINE, new DeadlinePassed(save), deadline);
         askLedgerWhenComplete();
         return this;
     }
@@ -264,7 +246,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         long step = save.step();
         try {
             CheckpointPublisher.Publication publication =
-                    publisher.publish(save.begin.facts(), new ArrayList<>(save.groups.values()));
+                    publisher.publish(save.begin.facts(), new ArrayList<>(save.groups.values()), save.begin.timed());
             clearLeftovers(step);
             answer(new Published(
                     step,
@@ -302,7 +284,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             getContext().getLog().info("the checkpoint of step {} is given up: {}", step, abandon.reason());
             discard(step);
             answer(new Abandoned(step, abandon.reason()));
-        } else if (save == null && abandon.step() == earlyStep) {
+        } else {
             forgetEarly(abandon.step());
             discard(abandon.step());
         }
@@ -312,13 +294,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
         if (failed.save() == save) {
             fail("the ledger could not be made durable: " + failed.reason());
-        }
-        return this;
-    }
-
-    private Behavior<Command> onDeadlinePassed(DeadlinePassed passed) {
-        if (passed.save() == save) {
-            fail("not finished after " + deadline.toSeconds() + " s, waiting for " + waitingFor());
         }
         return this;
     }
@@ -349,7 +324,6 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     private void answer(Answer answer) {
-        timers.cancel(DEADLINE);
         save.begin.replyTo().tell(answer);
         save = null;
     }

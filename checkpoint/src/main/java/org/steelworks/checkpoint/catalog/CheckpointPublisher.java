@@ -26,6 +26,9 @@ import org.steelworks.core.model.ParameterTable;
  * manifest, renames the folder, then lets old ones go. One publisher per run; not thread-safe.
  */
 public final class CheckpointPublisher {
+    /** An empty file that marks a checkpoint as timed. */
+    public static final String TIMED = "timed";
+
     private final Store store;
     private final CheckpointCatalog catalog;
     private final int keep;
@@ -82,12 +85,20 @@ public final class CheckpointPublisher {
      * @throws IOException where the disk failed; nothing is published then
      */
     public Publication publish(CheckpointFacts facts, List<BucketGroup> groups) throws IOException {
+        return publish(facts, groups, false);
+    }
+
+    /** @param timed whether the checkpoint is one of {@code checkpoint.every_minutes}, which never evicts another kind */
+    public Publication publish(CheckpointFacts facts, List<BucketGroup> groups, boolean timed) throws IOException {
         Manifest manifest = assemble(facts, groups);
         List<String> notes = new ArrayList<>();
         if (!isThereAlready(manifest, notes)) {
             String temporary = CheckpointFacts.temporaryFolder(facts.step());
             removeStrangers(temporary, manifest.files().keySet());
             AtomicPublish publish = new AtomicPublish(store);
+            if (timed) {
+                publish.file(temporary, TIMED, new byte[0]);
+            }
             publish.file(temporary, Manifest.FILE, ManifestText.write(manifest));
             CheckpointFolder.open(store, temporary);
             publish.folder("", temporary, facts.folder());
@@ -197,13 +208,14 @@ public final class CheckpointPublisher {
     private List<Long> retain(CheckpointFolder published, List<String> notes) throws IOException {
         long newest = published.manifest().facts().step();
         // what is newer than the present was passed over at the start of the run: it must not push valid ones out
-        List<RetentionRule.Published> known = catalog.list().stream()
-                .map(listing -> new RetentionRule.Published(
-                        listing.step(),
-                        listing.complete()
-                                && listing.step() <= newest
-                                && !superseded(listing.checkpoint().manifest().facts())))
-                .toList();
+        List<RetentionRule.Published> known = new ArrayList<>();
+        for (CheckpointCatalog.Listing listing : catalog.list()) {
+            boolean valid = listing.complete()
+                    && listing.step() <= newest
+                    && !superseded(listing.checkpoint().manifest().facts());
+            boolean timed = store.exists(AtomicPublish.join(CheckpointFacts.folder(listing.step()), TIMED));
+            known.add(new RetentionRule.Published(listing.step(), valid, timed));
+        }
         RetentionRule.Decision decision = RetentionRule.decide(known, keep);
         if (decision.delete().isEmpty()) {
             return List.of();

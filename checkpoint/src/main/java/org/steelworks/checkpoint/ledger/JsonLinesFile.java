@@ -93,7 +93,11 @@ public final class JsonLinesFile implements Closeable {
      *     may be given again later
      */
     public void append(ObjectNode line) throws IOException {
-        byte[] text = (line.toString() + "\n").getBytes(StandardCharsets.UTF_8);
+        append(line, 0);
+    }
+
+    private void append(ObjectNode line, int padding) throws IOException {
+        byte[] text = (line.toString() + " ".repeat(padding) + "\n").getBytes(StandardCharsets.UTF_8);
         if (text.length > MAX_LINE_BYTES) {
             throw new FormatException(
                     name + ": a line of " + text.length + " bytes exceeds the limit of " + MAX_LINE_BYTES);
@@ -117,13 +121,18 @@ public final class JsonLinesFile implements Closeable {
 
     /** Adds a line with a key {@code step} unless that step, or a later one, is there already; says whether it did. */
     public boolean appendStep(ObjectNode line) throws IOException {
+        return appendStep(line, 0);
+    }
+
+    /** The same, with {@code padding} spaces after the object. */
+    public boolean appendStep(ObjectNode line, int padding) throws IOException {
         if (!line.path(STEP).isIntegralNumber()) {
             throw new IllegalArgumentException(name + ": the line has no whole number under key step: " + line);
         }
         if (line.path(STEP).longValue() <= lastStep) {
             return false;
         }
-        append(line);
+        append(line, padding);
         return true;
     }
 

@@ -1,17 +1,20 @@
 package org.steelworks.checkpoint.policy;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Which published checkpoints go: all that are older than the newest K valid ones. So the last valid one never goes. */
+/**
+ * Which published checkpoints go: all that are older than the newest K valid ones. So the last valid one never goes. Timed
+ * checkpoints do not count against the others, so up to 2 K are kept.
+ */
 public final class RetentionRule {
     /**
      * A published checkpoint.
      *
      * @param valid whether it is complete and readable as far as known
+     * @param timed whether it was saved because {@code checkpoint.every_minutes} had passed
      */
-    public record Published(long step, boolean valid) {}
+    public record Published(long step, boolean valid, boolean timed) {}
 
     /**
      * What to delete.
@@ -37,28 +40,32 @@ public final class RetentionRule {
         if (keep < 1) {
             throw new IllegalArgumentException("checkpoint.keep is " + keep + ", must be at least 1");
         }
-        List<Published> newestFirst = new ArrayList<>(published);
-        newestFirst.sort(Comparator.comparingLong(Published::step).reversed());
-        int valid = 0;
-        long oldestKept = Long.MIN_VALUE;
-        for (Published one : newestFirst) {
-            if (one.valid() && ++valid == keep) {
-                oldestKept = one.step();
-                break;
-            }
-        }
-        if (valid < keep) {
+        long limit = oldestKept(published, keep);
+        if (limit == Long.MIN_VALUE) {
+            long valid = published.stream().filter(Published::valid).count();
             return new Decision(List.of(), valid + " valid checkpoints, fewer than the " + keep + " to keep");
         }
-        long limit = oldestKept;
-        List<Long> delete = newestFirst.stream()
+        long untimedLimit =
+                oldestKept(published.stream().filter(one -> !one.timed()).toList(), keep);
+        List<Long> delete = published.stream()
+                .filter(one -> one.step() < (one.timed() ? limit : untimedLimit))
                 .map(Published::step)
-                .filter(step -> step < limit)
                 .sorted()
                 .toList();
         return new Decision(
                 delete,
                 delete.size() + " checkpoints are older than step " + limit + ", the oldest of the " + keep
                         + " newest valid ones");
+    }
+
+    /** The oldest of the {@code keep} newest valid steps, or {@code Long.MIN_VALUE} if there are fewer. */
+    private static long oldestKept(List<Published> published, int keep) {
+        return published.stream()
+                .filter(Published::valid)
+                .map(Published::step)
+                .sorted(Comparator.reverseOrder())
+                .skip(keep - 1L)
+                .findFirst()
+                .orElse(Long.MIN_VALUE);
     }
 }

@@ -3,7 +3,6 @@ package org.steelworks.checkpoint.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +10,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.UnhandledMessage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
@@ -24,14 +22,12 @@ import org.steelworks.core.testkit.Faults;
 
 class CheckpointKeeperActorTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     /** A gate that the test opens; requests queue up in order. */
     private record Request(long step, CompletableFuture<Long> answer) {}
 
     private final LinkedBlockingQueue<Request> gate = new LinkedBlockingQueue<>();
-    private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
-    private final ManualTime time = ManualTime.get(kit.system());
+    private final ActorTestKit kit = ActorTestKit.create();
     private final TestProbe<CheckpointKeeper.Answer> probe = kit.createTestProbe(CheckpointKeeper.Answer.class);
     private final CrashingStore store = new CrashingStore(1);
 
@@ -55,13 +51,12 @@ class CheckpointKeeperActorTest {
                     gate.add(request);
                     return request.answer();
                 },
-                DEADLINE,
                 leftovers));
     }
 
     private CheckpointKeeper.Begin begin(long step) {
         return new CheckpointKeeper.Begin(
-                3, SampleState.facts(step, SampleState.TINY), Set.copyOf(MEMBERS), probe.ref());
+                3, SampleState.facts(step, SampleState.TINY), Set.copyOf(MEMBERS), false, probe.ref());
     }
 
     private List<BucketGroup> write(long step) throws IOException {
@@ -213,19 +208,6 @@ class CheckpointKeeperActorTest {
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class).reason())
                 .contains("disk gone");
         assertThat(store.list("")).isEmpty();
-    }
-
-    @Test
-    void shouldGiveUpAtTheDeadlineAndSayWhoIsMissing() throws Exception {
-        ActorRef<CheckpointKeeper.Command> keeper = spawn();
-        keeper.tell(begin(10));
-        keeper.tell(new CheckpointKeeper.PartWritten(3, write(10).get(0)));
-        probe.expectNoMessage();
-        time.timePasses(DEADLINE);
-
-        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class).reason())
-                .contains("60 s")
-                .contains("[b/w0]");
     }
 
     @Test

@@ -54,11 +54,24 @@ class PolicyTest {
         assertThatThrownBy(() -> RetentionRule.decide(one, 0)).hasMessageContaining("checkpoint.keep");
     }
 
+    @Test
+    void timedCheckpointsNeverEvictTheOthers() {
+        List<RetentionRule.Published> all = List.of(valid(10), valid(20), timed(21), timed(22), timed(23));
+        assertThat(RetentionRule.decide(all, 2).delete()).containsExactly(21L);
+
+        List<RetentionRule.Published> later = List.of(valid(10), valid(20), timed(22), timed(23), valid(30));
+        assertThat(RetentionRule.decide(later, 2).delete()).containsExactly(10L, 22L);
+    }
+
+    private static RetentionRule.Published timed(long step) {
+        return new RetentionRule.Published(step, true, true);
+    }
+
     private static RetentionRule.Published valid(long step) {
-        return new RetentionRule.Published(step, true);
+        return new RetentionRule.Published(step, true, false);
     }
 
     private static RetentionRule.Published broken(long step) {
-        return new RetentionRule.Published(step, false);
+        return new RetentionRule.Published(step, false, false);
     }
 }

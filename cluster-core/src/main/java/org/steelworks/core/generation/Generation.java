@@ -50,11 +50,6 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
                 .toArray();
     }
 
-    /** Leaves of the member that has the most. */
-    public int mostLeaves() {
-        return ranges.stream().mapToInt(LeafRange::size).max().orElse(1);
-    }
-
     public int buckets() {
         return holders.size();
     }

@@ -17,6 +17,8 @@ import java.util.List;
  * @param recordedThrough last step that ledger and metrics already have
  * @param data where the newest changes of the data come in: state that they outdate is given up; absent in the journal of a run
  *     that began before there were any
+ * @param savesSince the oldest generation whose checkpoint parts still count; 0 in older journals, which means this generation
+ * @param validation what happens to the validation of the base; null in older journals, which means {@code AS_DUE}
  * @param reason why the generation was formed, one sentence
  */
 public record GenerationPlan(
@@ -30,8 +32,22 @@ public record GenerationPlan(
         long skipStep,
         long recordedThrough,
         DataPlace data,
+        long savesSince,
+        BaseValidation validation,
         String reason) {
+    /** What members do about the validation of the weights that they start from. */
+    public enum BaseValidation {
+        /** They validate if the recipe asks for it and the step is not recorded yet. */
+        AS_DUE,
+        /** The run is stopping. They report what they know and compute nothing. */
+        SKIP,
+        /** The step was recorded without its validation. They validate now. */
+        MAKE_UP
+    }
+
     public GenerationPlan {
+        savesSince = savesSince == 0 ? generation.number() : savesSince;
+        validation = validation == null ? BaseValidation.AS_DUE : validation;
         data = data == null ? DataPlace.NONE : data;
     }
 

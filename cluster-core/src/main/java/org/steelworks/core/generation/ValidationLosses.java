@@ -14,6 +14,9 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
     /** Nothing was validated. */
     public static final ValidationLosses NONE = new ValidationLosses(0, List.of());
 
+    /** The run stopped before this share was complete. The mean is then NaN, and the validation is repeated on resume. */
+    public static final ValidationLosses SKIPPED = new ValidationLosses(0, List.of(Double.NaN));
+
     public ValidationLosses {
         losses = List.copyOf(losses);
     }

@@ -113,7 +113,7 @@ public final class JobScheduler {
     /**
      * The scheduler's node is about to end: no run starts any more, and those that run save their last decided step and end.
      * Their jobs stay active, so that the next scheduler goes on with them at once. Answered with
-     * {@link JobAnswer.Suspended} when they have ended, after 25 s at the latest.
+     * {@link JobAnswer.Suspended} when they have ended, or after 5 s with those that have not. May be repeated.
      */
     public record Suspend(ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 

@@ -35,7 +35,7 @@ final class SchedulerLife extends AbstractBehavior<Command> {
     private static final int MAX_WAITING = 4096;
     private static final Duration PUBLISH_EVERY = Duration.ofMillis(250);
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
-    private static final Duration SUSPEND_LIMIT = Duration.ofSeconds(25);
+    private static final Duration SUSPEND_ANSWER = Duration.ofSeconds(5);
 
     private record FromJournal(JobJournal.Answer answer) implements Internal {}
 
@@ -567,8 +567,8 @@ final class SchedulerLife extends AbstractBehavior<Command> {
             for (JobId job : runs.living()) {
                 runs.tell(job, new RunCommand.Suspend());
             }
-            timers.startSingleTimer(new SuspendEnds(), SUSPEND_LIMIT);
         }
+        timers.startSingleTimer(new SuspendEnds(), SUSPEND_ANSWER);
         return settle();
     }
 

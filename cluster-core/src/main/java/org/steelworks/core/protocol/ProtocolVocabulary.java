@@ -14,6 +14,8 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.KryoVocabulary;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.Judge;
 import org.steelworks.core.spec.AttentionSpec;
@@ -108,6 +110,12 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 AttentionSpec.Bias.class,
                 RopeSpec.class,
                 FeedForwardSpec.class,
-                RopeSpec.Scaling.class);
+                RopeSpec.Scaling.class,
+                StepNotice.Heartbeat.class,
+                Progress.class,
+                Activity.class,
+                GenerationPlan.BaseValidation.class,
+                WorkerProtocol.Save.class,
+                WorkerProtocol.Opening.class);
     }
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.progress.Progress;
 
 /** What a member tells the run coordinator of its own accord. */
 public sealed interface StepNotice extends WireMessage {
@@ -46,7 +47,20 @@ public sealed interface StepNotice extends WireMessage {
         }
     }
 
-    /** The step's deadline passed; {@code missing} are the members (indices) whose frames it lacks. */
+    /**
+     * Sent four times a second in every phase, whatever the device is doing.
+     *
+     * @param savedThrough last step for which it has reported every checkpoint part that it will write; -1 outside a generation
+     * @param missing members (indices) whose frames it lacks
+     */
+    record Heartbeat(long generation, Progress progress, long savedThrough, List<Integer> missing)
+            implements StepNotice {
+        public Heartbeat {
+            missing = List.copyOf(missing);
+        }
+    }
+
+    /** The step cannot end in this generation; {@code missing} are the members (indices) whose frames it lacks. */
     record Overdue(long generation, long step, List<Integer> missing) implements StepNotice {
         public Overdue {
             missing = List.copyOf(missing);

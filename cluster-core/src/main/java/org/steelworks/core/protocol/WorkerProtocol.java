@@ -9,6 +9,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reward.AnsweredPrompt;
 
 /**
@@ -43,6 +44,9 @@ public final class WorkerProtocol {
     /** Ledger and metrics have all steps up to {@code step}. */
     public record Recorded(RunId run, long step) implements ToWorker {}
 
+    /** Save the state after {@code step} as a timed checkpoint. Sent until that step is decided. */
+    public record Save(RunId run, long generation, long step) implements ToWorker {}
+
     /** The run is over for this worker. */
     public record Leave(RunId run, String reason) implements ToWorker {}
 
@@ -70,6 +74,9 @@ public final class WorkerProtocol {
             RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops)
             implements FromWorker {}
 
+    /** Answer to a repeated EnterRun while the worker is still allocating the run's memory. Its node alone reads it. */
+    public record Opening(Member member, Progress progress) implements FromWorker {}
+
     /** It cannot take part. */
     public record Refused(RunId run, Member member, String reason) implements FromWorker {}
 
@@ -85,6 +92,18 @@ public final class WorkerProtocol {
     /** A notice of its step machine. */
     public record Notified(RunId run, Member member, StepNotice notice) implements FromWorker {}
 
+    /** The outcome of writing a member's part of a checkpoint. */
+    public sealed interface PartReport extends FromWorker {
+        RunId run();
+
+        Member member();
+
+        /** The generation in which the write started. */
+        long generation();
+
+        long step();
+    }
+
     /** Its primary buckets of {@code step} are on disk. */
     public record Saved(
             RunId run,
@@ -95,7 +114,7 @@ public final class WorkerProtocol {
             String file,
             long fileBytes,
             List<SavedBucket> buckets)
-            implements FromWorker {
+            implements PartReport {
         public Saved {
             buckets = List.copyOf(buckets);
         }
@@ -106,5 +125,5 @@ public final class WorkerProtocol {
 
     /** It could not save its part. */
     public record SaveFailed(RunId run, Member member, long generation, long step, String reason)
-            implements FromWorker {}
+            implements PartReport {}
 }

@@ -64,7 +64,8 @@ final class RecipeKeys {
      * Keys that resolved texts from before them lack: they are written out only where somebody gave them, so that the same
      * recipe has the same text in every build, and a request that is sent again is known for what it is.
      */
-    private static final Set<String> ONLY_WHERE_GIVEN = Set.of("cluster.other_machines", "data.system");
+    private static final Set<String> ONLY_WHERE_GIVEN =
+            Set.of("cluster.other_machines", "data.system", "checkpoint.every_minutes");
 
     /** Of a pipeline. */
     static final String STAGES = "stages";
@@ -104,6 +105,12 @@ final class RecipeKeys {
                 builtIn(20_000L),
                 TRAINING,
                 "Steps between checkpoints; the last is saved.");
+        key(
+                "checkpoint.every_minutes",
+                NOT_NEGATIVE,
+                builtIn(30.0),
+                TRAINING,
+                "Minutes without a checkpoint after which one is saved; 0: never. These never evict the others.");
         key("checkpoint.keep", COUNT, builtIn(3L), TRAINING, "Newest checkpoints that are kept.");
         key("cluster.workers.min", COUNT, builtIn(1L), STAFFED, "Workers that must be free before the run starts.");
         key("cluster.workers.max", COUNT, builtIn(8L), WORKING, "Workers that it takes at most.");

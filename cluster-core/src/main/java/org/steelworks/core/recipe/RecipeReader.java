@@ -580,7 +580,10 @@ public final class RecipeReader {
 
     private static CheckpointSpec checkpoint(RecipeValues values) {
         return new CheckpointSpec(
-                values.text("checkpoint.dir"), values.whole("checkpoint.every_steps"), values.count("checkpoint.keep"));
+                values.text("checkpoint.dir"),
+                values.whole("checkpoint.every_steps"),
+                values.decimal("checkpoint.every_minutes"),
+                values.count("checkpoint.keep"));
     }
 
     private static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines others) {

@@ -23,6 +23,11 @@ final class CoordinatorHost implements RunPorts.Host {
     }
 
     @Override
+    public void stored(long step) {
+        self.tell(new RunCoordinator.CheckpointStored(step));
+    }
+
+    @Override
     public void published(long step) {
         self.tell(new RunCoordinator.CheckpointPublished(step));
     }

@@ -76,6 +76,7 @@ public record RunAssignment(
                 weightsDigestEvery,
                 spec.train().nonFinite() == TrainSpec.NonFinite.SKIP,
                 snapshotDue,
+                spec.checkpoint().everyNs(),
                 parts -> Digest128.combine(List.of(parts)));
         return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false);
     }

@@ -79,6 +79,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record FilesWait(String reason) implements Command {}
 
+    record CheckpointStored(long step) implements Command {}
+
     record CheckpointPublished(long step) implements Command {}
 
     record CheckpointFailed(long step, String why) implements Command {}
@@ -189,6 +191,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(BaseFound.class, (state, base) -> after(() -> life.onBaseFound(base.found())))
                 .onCommand(FeedFailed.class, (state, failed) -> after(() -> life.onFeedFailed(failed.reason())))
                 .onCommand(FilesWait.class, (state, files) -> after(() -> life.onFilesWait(files.reason())))
+                .onCommand(CheckpointStored.class, (state, done) -> after(() -> life.onStored(done.step())))
                 .onCommand(CheckpointPublished.class, (state, done) -> after(() -> life.onPublished(done.step())))
                 .onCommand(
                         CheckpointFailed.class,

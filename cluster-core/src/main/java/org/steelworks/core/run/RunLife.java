@@ -104,6 +104,9 @@ final class RunLife implements CoordinatorPort {
             machine.recover(state.plan(), state.stopRequested(), feedMoved);
         }
         machine.data(history.data(), history.dataWait());
+        if (history.validationMissing()) {
+            machine.validationMissing(history.recorded());
+        }
         this.stopWaits = state.stopRequested();
         if (!feed.reason().isEmpty()) {
             event(fed(feed.reason()));
@@ -293,17 +296,13 @@ final class RunLife implements CoordinatorPort {
                 && notice.run().equals(run)) {
             machine.onNotice(notice.member(), notice.notice(), nowNs());
             goBackWhenInDoubt();
-        } else if (message instanceof WorkerProtocol.Saved saved
-                && saved.run().equals(run)
-                && saved.generation() == servedNumber) {
-            ports.saved(saved);
+        } else if (message instanceof WorkerProtocol.PartReport part
+                && part.run().equals(run)
+                && servedNumber > 0) {
+            machine.onPart(part, nowNs());
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
             ports.answered(answered.prompt());
-        } else if (message instanceof WorkerProtocol.SaveFailed failed
-                && failed.run().equals(run)
-                && failed.generation() == servedNumber) {
-            ports.saveFailed(failed);
         }
     }
 
@@ -539,6 +538,10 @@ final class RunLife implements CoordinatorPort {
         machine.onBaseFound(found.base(), found.reason(), nowNs());
     }
 
+    void onStored(long step) {
+        machine.onStored(step, nowNs());
+    }
+
     void onPublished(long step) {
         machine.onPublished(step, nowNs());
     }
@@ -562,6 +565,32 @@ final class RunLife implements CoordinatorPort {
     @Override
     public void acknowledge(Member member, long step) {
         deliver(member, new WorkerProtocol.Recorded(run, step));
+    }
+
+    @Override
+    public void save(Member member, long generation, long step) {
+        deliver(member, new WorkerProtocol.Save(run, generation, step));
+    }
+
+    @Override
+    public boolean isLocal(Member member) {
+        ActorRef<ToSlot> slot = slots.slotOf(member);
+        return slot != null && slot.path().address().hasLocalScope();
+    }
+
+    @Override
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        ports.part(part, timed);
+    }
+
+    @Override
+    public void abandonSave(long step) {
+        ports.abandonSave(step);
+    }
+
+    @Override
+    public void recordValidation(long step, double loss) {
+        ports.recordValidation(step, loss);
     }
 
     private void deliver(Member member, WorkerProtocol.ToWorker message) {

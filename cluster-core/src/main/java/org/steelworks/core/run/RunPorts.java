@@ -29,8 +29,15 @@ public interface RunPorts {
      * @param data where the newest changes of the data come in
      * @param dataWait whether there are others that have no place yet
      * @param chapter that the run is in, as its folder has it; the fingerprint is null where the folder does not say it
+     * @param validationMissing whether the last recorded step still lacks its validation
      */
-    record History(long recorded, long published, DataPlace data, boolean dataWait, Chapter chapter) {}
+    record History(
+            long recorded,
+            long published,
+            DataPlace data,
+            boolean dataWait,
+            Chapter chapter,
+            boolean validationMissing) {}
 
     /**
      * What changes of the data do from their place on, a sentence for the events; empty where there was none of the kind.
@@ -57,6 +64,9 @@ public interface RunPorts {
         /** Starts a child of the coordinator on the blocking dispatcher; its end is the coordinator's. */
         <T> ActorRef<T> spawn(Behavior<T> behavior, String name);
 
+        /** From any thread: a checkpoint is on this node's disk, and the files can take parts of the next one. */
+        void stored(long step);
+
         /** From any thread: a checkpoint is valid and on disk. */
         void published(long step);
 
@@ -74,7 +84,7 @@ public interface RunPorts {
     void start(Host host);
 
     /**
-     * A generation is in force; saves of older ones are given up.
+     * A generation is in force; a save under way is given up unless the plan continues it.
      *
      * @param peakFlops what the device of one member can do at most, FLOP/s; NaN where unknown
      */
@@ -82,6 +92,9 @@ public interface RunPorts {
 
     /** Writes steps, in order; completes once they are durable. */
     CompletionStage<Outcome> record(List<StableStep> steps);
+
+    /** Adds the result of its validation to the last recorded step, before any later step is written. */
+    void recordValidation(long step, double loss);
 
     /** Makes what was recorded so far durable now rather than with the next group. */
     void flush();
@@ -116,11 +129,16 @@ public interface RunPorts {
 
     void event(RunNotice notice);
 
-    /** A member of the generation in force has written its part of a checkpoint. */
-    void saved(WorkerProtocol.Saved saved);
+    /**
+     * A member has written its part of a checkpoint, or has failed to. Parts of another step follow only after this one was published,
+     * has failed or was abandoned.
+     *
+     * @param timed whether the checkpoint must not evict the scheduled ones
+     */
+    void part(WorkerProtocol.PartReport part, boolean timed);
 
-    /** A member of the generation in force could not write its part. */
-    void saveFailed(WorkerProtocol.SaveFailed failed);
+    /** Gives up the checkpoint of a step and removes its parts. */
+    void abandonSave(long step);
 
     /** Answers that the run's model wrote, in any order and maybe again. */
     void answered(AnsweredPrompt prompt);

@@ -5,14 +5,20 @@ package org.steelworks.core.spec;
  *
  * @param dir folder of checkpoints, or null for {@code checkpoints} in the run's folder
  * @param everySteps steps between checkpoints; the last step is always saved
+ * @param everyMinutes time after which a checkpoint is saved between those; 0 for never
  * @param keep newest checkpoints kept
  */
-public record CheckpointSpec(String dir, long everySteps, int keep) {
+public record CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep) {
     public CheckpointSpec {
         if (everySteps < 1 || keep < 1) {
             throw new IllegalArgumentException(
                     "checkpoint.every_steps and checkpoint.keep must be at least 1, they are " + everySteps + " and "
                             + keep);
         }
+    }
+
+    /** {@link #everyMinutes} in nanoseconds. */
+    public long everyNs() {
+        return (long) Math.ceil(everyMinutes * 60e9);
     }
 }

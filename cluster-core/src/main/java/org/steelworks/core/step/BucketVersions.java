@@ -12,6 +12,8 @@ final class BucketVersions {
     private final long[] state;
     private final long[] weights;
     private final BitSet updating = new BitSet();
+    private final BitSet loadingState = new BitSet();
+    private final BitSet loadingWeights = new BitSet();
     private int writes;
     private boolean draining;
 
@@ -44,10 +46,11 @@ final class BucketVersions {
         return of(state, step);
     }
 
-    /** The same, with those that have it once updates under way are done. */
+    /** The same, with those that have it once updates and loads under way are done. */
     BitSet statesSoonOf(long step) {
         BitSet soon = of(state, step);
         soon.or(updating);
+        soon.or(loadingState);
         return soon;
     }
 
@@ -95,6 +98,8 @@ final class BucketVersions {
         Arrays.fill(state, -1);
         Arrays.fill(weights, -1);
         updating.clear();
+        loadingState.clear();
+        loadingWeights.clear();
         draining = writes > 0;
     }
 
@@ -117,8 +122,32 @@ final class BucketVersions {
         return draining;
     }
 
-    void loading(int buckets) {
-        writes += buckets;
+    /** Counts a load that is about to be queued. Returns false if one that gives the same is queued already. */
+    boolean startLoad(int bucket, boolean withState) {
+        if (loadingState.get(bucket) || (!withState && loadingWeights.get(bucket))) {
+            return false;
+        }
+        (withState ? loadingState : loadingWeights).set(bucket);
+        writes++;
+        return true;
+    }
+
+    void loaded(int bucket, boolean withState, long step) {
+        if (withState) {
+            loadingState.clear(bucket);
+            stateIsOf(bucket, step);
+        } else {
+            loadingWeights.clear(bucket);
+            weightsAreOf(bucket, step);
+        }
+    }
+
+    boolean isLoading() {
+        return !loadingState.isEmpty() || !loadingWeights.isEmpty();
+    }
+
+    boolean isLoading(int bucket) {
+        return loadingState.get(bucket) || loadingWeights.get(bucket);
     }
 
     /** @return all buckets that the update is for */

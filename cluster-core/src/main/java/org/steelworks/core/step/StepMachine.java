@@ -15,12 +15,15 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.GenerationPlan.BaseValidation;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
@@ -47,15 +50,12 @@ public final class StepMachine {
     /** Steps whose blocks are asked for ahead of the one being computed. */
     public static final int BLOCKS_AHEAD = 2;
 
-    /** How many times as long as this member others may take for their share of a validation. */
-    private static final int VALIDATION_PATIENCE = 3;
+    /** Time between heartbeats. */
+    public static final long HEARTBEAT_NS = 250_000_000L;
 
     private static final long RESEND_STABLE_NS = 1_000_000_000L;
     /** Steps between two words of how fast this member is. */
     private static final int SPEED_SAID_EVERY = 4;
-
-    /** A member whose leaves go on tells the others so often: well within {@link DeadlineRule#LEAST_NS}. */
-    private static final long SAY_WORKING_NS = 500_000_000L;
 
     private final Member self;
     private final LeafTree tree;
@@ -63,7 +63,6 @@ public final class StepMachine {
     private final OutcomeRule outcomes;
     private final StepPort port;
     private final RepairTimer repair = new RepairTimer();
-    private final DeadlineRule deadlines = new DeadlineRule();
     private final BucketVersions buckets;
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     /** Leaves whose tokens are in memory, by step; never beyond {@link #BLOCKS_AHEAD}. */
@@ -93,6 +92,7 @@ public final class StepMachine {
 
     private final WeightDigests digests = new WeightDigests();
     private final ValidationTurn validation = new ValidationTurn();
+    private final SnapshotTurn snapshots = new SnapshotTurn();
     /** What this member is to hold and gets while it takes part. */
     private final LateState late = new LateState();
 
@@ -103,12 +103,10 @@ public final class StepMachine {
     private int staleReductions;
 
     private long stepStartNs;
-    private long complainedNs;
     private long stableSentNs;
-    /** When leaves of the step under way, here or elsewhere, were last known to go on. */
-    private long workedNs;
-
-    private long saidWorkingNs;
+    private long nextHeartbeatNs = Long.MIN_VALUE;
+    /** The checkpoint or beginning that buckets were last loaded from, or null. */
+    private Base loadedFrom;
 
     /**
      * @param self this life of this worker
@@ -177,7 +175,7 @@ public final class StepMachine {
                 unrecorded.decisions());
     }
 
-    /** Buckets whose state this member has as of its decided step, once updates under way are done. */
+    /** Buckets whose state this member has as of its decided step, once updates and loads under way are done. */
     BitSet held() {
         return decided < 0 ? new BitSet() : buckets.statesSoonOf(decided);
     }
@@ -207,6 +205,10 @@ public final class StepMachine {
             return;
         }
         adoptBase(outdated);
+        snapshots.generation();
+        if (snapshots.isStale(newPlan.savesSince())) {
+            port.cancelSnapshot();
+        }
         late.enter(newPlan, me, held()::get);
         onRecorded(newPlan.recordedThrough());
         current = new StepState(decided + 1, members());
@@ -225,6 +227,13 @@ public final class StepMachine {
         unrecorded.recorded(step);
     }
 
+    /** The coordinator names the step of a timed checkpoint. If that comes too late, this member's heartbeats show it. */
+    public void onSave(long generation, long step) {
+        if (generation == generation() && step > decided && (step > prepared || !snapshots.isWriting())) {
+            snapshots.name(step);
+        }
+    }
+
     /** @param outdated whether this member's state comes of samples that the run has no more */
     private void adoptBase(boolean outdated) {
         Base base = plan.base();
@@ -236,7 +245,12 @@ public final class StepMachine {
             applyDecision(StableStep.unmeasured(known), buckets.statesOf(decided));
             decidedIn = plan.decidedIn();
         } else if (!fromMembers || decided != target || outdated) {
-            buckets.forgetAll();
+            // what an earlier generation loaded from the same checkpoint, or is still loading, stays valid
+            if (decided != target || outdated || !base.equals(loadedFrom)) {
+                buckets.forgetAll();
+                validation.forget();
+            }
+            loadedFrom = fromMembers ? null : base;
             decision = known;
             decidedIn = plan.decidedIn();
             unrecorded.clear();
@@ -246,7 +260,7 @@ public final class StepMachine {
         enteredIn = generation();
         appliedSteps = base.appliedSteps();
         digests.clear();
-        validation.next(false);
+        validation.want(null);
         if (known != null && target > plan.recordedThrough() && unrecorded.last() < target) {
             decision = known;
             decidedIn = plan.decidedIn();
@@ -264,10 +278,10 @@ public final class StepMachine {
         List<Integer> loadWeights = new ArrayList<>();
         MissingItems missing = new MissingItems(members());
         for (int b = 0; b < buckets.count(); b++) {
-            if (buckets.isUpdating(b)) {
+            int source = plan.sources()[b];
+            if (buckets.isUpdating(b) || (source >= 0 && buckets.isLoading(b))) {
                 continue;
             }
-            int source = plan.sources()[b];
             if (keeps(b)) {
                 if (!buckets.hasState(b, decided)) {
                     pick(source, b, loadStates, missing, Item.state(decided, b));
@@ -276,9 +290,12 @@ public final class StepMachine {
                 pick(source, b, loadWeights, missing, Item.weights(decided, b));
             }
         }
-        if (first && !(loadStates.isEmpty() && loadWeights.isEmpty())) {
-            buckets.loading(loadStates.size() + loadWeights.size());
-            port.load(generation(), plan.base(), loadStates, loadWeights);
+        if (first) {
+            loadStates.removeIf(b -> !buckets.startLoad(b, true));
+            loadWeights.removeIf(b -> !buckets.startLoad(b, false));
+            if (!loadStates.isEmpty() || !loadWeights.isEmpty()) {
+                port.load(generation(), plan.base(), loadStates, loadWeights);
+            }
         }
         missing.ask(port);
         repair.asked(nowNs);
@@ -293,7 +310,10 @@ public final class StepMachine {
     }
 
     private void checkCaughtUp(long nowNs) {
-        if (phase != Phase.CATCHING_UP || buckets.isUpdating() || !weightsAtDecided() || !statesAtDecided()) {
+        if (phase != Phase.CATCHING_UP || buckets.isUpdating() || buckets.isLoading()) {
+            return;
+        }
+        if (!weightsAtDecided() || !statesAtDecided() || waitsForSnapshot()) {
             return;
         }
         phase = decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING;
@@ -305,11 +325,14 @@ public final class StepMachine {
         boolean unrecordedBase = decided == 0
                 ? plan.recordedThrough() <= 0
                 : plan.decision() != null && decided > plan.recordedThrough();
-        validation.next(unrecordedBase && validationDue());
-        if (plan.snapshotBase()) {
-            port.snapshot(generation(), decided, appliedSteps, plan.generation().primaryOf(me));
+        wantValidation(unrecordedBase || plan.validation() == BaseValidation.MAKE_UP);
+        if (plan.validation() == BaseValidation.SKIP) {
+            validation.skipRest();
         }
-        tryValidate(nowNs);
+        if (mustSaveBase()) {
+            snapshot();
+        }
+        tryValidate();
         if (phase == Phase.FINISHING) {
             reportFinished();
         } else {
@@ -317,31 +340,64 @@ public final class StepMachine {
         }
     }
 
-    private boolean validationDue() {
-        return science.validationDue().test(decided);
+    private boolean mustSaveBase() {
+        return plan.snapshotBase() && !snapshots.has(decided, plan.savesSince());
+    }
+
+    private boolean savesAfter(long step) {
+        return science.snapshotDue().test(step) || snapshots.isNamed(step);
+    }
+
+    /** Whether this member cannot continue, or the run cannot end, until the snapshot under way has ended. */
+    private boolean waitsForSnapshot() {
+        return snapshots.isWriting()
+                && switch (phase) {
+                    case CATCHING_UP -> mustSaveBase();
+                    case STEPPING -> savesAfter(current.step);
+                    case FINISHING -> true;
+                    case IDLE, STOPPED -> false;
+                };
+    }
+
+    private void snapshot() {
+        int[] own = plan.generation().primaryOf(me);
+        if (own.length > 0) {
+            snapshots.begin(decided, generation());
+            port.snapshot(generation(), decided, appliedSteps, own);
+        }
+    }
+
+    /** The snapshot is written or has failed, and the coordinator was told. */
+    public void onSnapshotEnded(long nowNs) {
+        snapshots.end();
+        checkCaughtUp(nowNs);
+        tryPrepare(nowNs);
+    }
+
+    private void wantValidation(boolean unrecorded) {
+        boolean due = unrecorded && science.validationDue().test(decided);
+        validation.want(due ? ValidationLosses.share(science.validationBatches(), me, members()) : null);
     }
 
     /** As soon as all weights are those of the decided step. */
-    private void tryValidate(long nowNs) {
+    private void tryValidate() {
         boolean ready = phase == Phase.STEPPING || phase == Phase.FINISHING;
         if (ready && validation.due() && !buckets.isUpdating() && weightsAtDecided()) {
-            validation.begin(nowNs);
-            port.validate(generation(), decided, ValidationLosses.share(science.validationBatches(), me, members()));
+            port.validate(generation(), decided, validation.begin());
         }
     }
 
-    /** Losses of the weights of {@code step} on this member's batches of the validation sets. */
-    public void onValidated(long generation, long step, ValidationLosses losses, long nowNs) {
-        if (generation != generation() || step != decided || !validation.running()) {
+    /** The loss of the weights of {@code step} on one of this member's batches of the validation sets. */
+    public void onValidated(long generation, long step, int batch, double loss, long nowNs) {
+        if (generation != generation() || step != decided || !validation.done(batch, loss)) {
             return;
         }
-        validation.end(losses, nowNs);
         repair.reset(nowNs);
+        tryValidate();
         if (phase == Phase.FINISHING) {
             reportFinished();
         } else if (phase == Phase.STEPPING) {
             stepStartNs = nowNs;
-            complainedNs = nowNs;
             tryCompute(nowNs);
         }
     }
@@ -403,18 +459,14 @@ public final class StepMachine {
         return true;
     }
 
-    /** A bucket came from the base's source. */
-    public void onLoaded(long generation, int bucket, boolean state, long nowNs) {
+    /** A bucket came from the base's source. That may have been asked for in an earlier generation with the same base. */
+    public void onLoaded(int bucket, boolean state, long nowNs) {
         if (endWrite(nowNs)) {
             return;
         }
-        if (generation != generation() || phase != Phase.CATCHING_UP) {
-            return;
-        }
+        buckets.loaded(bucket, state, decided);
         if (state) {
-            buckets.stateIsOf(bucket, decided);
-        } else {
-            buckets.weightsAreOf(bucket, decided);
+            late.arrived(bucket);
         }
         checkCaughtUp(nowNs);
     }
@@ -433,7 +485,6 @@ public final class StepMachine {
 
     private void beginStep(long nowNs) {
         stepStartNs = nowNs;
-        complainedNs = nowNs;
         repair.reset(nowNs);
         wantBlocks();
         tryCompute(nowNs);
@@ -462,7 +513,7 @@ public final class StepMachine {
     }
 
     private void tryCompute(long nowNs) {
-        tryValidate(nowNs);
+        tryValidate();
         boolean free = phase == Phase.STEPPING
                 && !current.computing
                 && !validation.outstanding()
@@ -501,7 +552,6 @@ public final class StepMachine {
             return;
         }
         current.leaves = leaves;
-        deadlines.computed(nowNs - stepStartNs);
         sayHowFast(nowNs - current.computingNs);
         repair.reset(nowNs);
         tryPrepare(nowNs);
@@ -513,31 +563,6 @@ public final class StepMachine {
             port.report(new StepNotice.Computed(generation(), current.step, leavesNs));
             leavesNs = Long.MAX_VALUE;
         }
-    }
-
-    /**
-     * This member's leaves, or its share of a validation, go on: what it writes may be many times as long as elsewhere, and the
-     * others learn that it is slow, not dead.
-     */
-    public void onWorking(long nowNs) {
-        boolean leaves = current != null && current.computing && current.leaves == null;
-        if (phase != Phase.STEPPING || (!leaves && !validation.running())) {
-            return;
-        }
-        workedNs = nowNs;
-        if (nowNs - saidWorkingNs >= SAY_WORKING_NS) {
-            saidWorkingNs = nowNs;
-            for (int peer = 0; peer < members(); peer++) {
-                if (peer != me) {
-                    port.sayWorking(peer);
-                }
-            }
-        }
-    }
-
-    /** The leaves of another member go on. Nothing can end the step before they have, so nobody else is late until then. */
-    public void onPeerWorking(long nowNs) {
-        workedNs = nowNs;
     }
 
     private void tryAddAll() {
@@ -621,7 +646,8 @@ public final class StepMachine {
                 || current.leaves == null
                 || digests.outstanding()
                 || current.preparedBy(me)
-                || late.holdsUp()) {
+                || late.holdsUp()
+                || waitsForSnapshot()) {
             return;
         }
         for (int b = 0; b < buckets.count(); b++) {
@@ -692,12 +718,8 @@ public final class StepMachine {
         Decision outcomeDecision =
                 decided == 0 ? outcome.decision().withValidationLossBefore(validationLoss) : outcome.decision();
         long durationNs = nowNs - stepStartNs;
-        deadlines.measured(durationNs, plan.generation().mostLeaves(), isFirst());
         decided = current.step;
         decidedIn = generation();
-        // now, not with the update: a member that holds nothing has none to wait for and would begin the next step
-        // first
-        validation.next(validationDue());
         sendStable(decided - 1);
         appliedSteps = outcomeDecision.appliedSteps();
         BitSet held = new BitSet();
@@ -706,6 +728,9 @@ public final class StepMachine {
         }
         late.decided();
         applyDecision(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), held);
+        // now, not with the update: a member that holds nothing has none to wait for and would begin the next step
+        // first
+        wantValidation(true);
         advance(nowNs);
     }
 
@@ -739,6 +764,7 @@ public final class StepMachine {
 
     private void applyDecision(StableStep step, BitSet of) {
         decision = step.decision();
+        validation.forget();
         unrecorded.add(step);
         port.apply(decision, buckets.update(of));
     }
@@ -748,7 +774,6 @@ public final class StepMachine {
         next = new StepState(current.step + 1, members());
         blocks.headMap(current.step).clear();
         stepStartNs = nowNs;
-        complainedNs = nowNs;
         repair.reset(nowNs);
         if (current.step <= plan.lastStep()) {
             wantBlocks();
@@ -778,12 +803,12 @@ public final class StepMachine {
     private void afterUpdate(long step, long nowNs) {
         digestIfDue();
         sendWeights(step);
-        if (science.snapshotDue().test(step)) {
-            port.snapshot(generation(), step, appliedSteps, plan.generation().primaryOf(me));
+        if (savesAfter(step)) {
+            snapshot();
         }
         if (decided >= plan.lastStep()) {
             phase = Phase.FINISHING;
-            tryValidate(nowNs);
+            tryValidate();
             reportFinished();
             return;
         }
@@ -861,6 +886,7 @@ public final class StepMachine {
                 && item.step() == decided
                 && keeps(b)
                 && !buckets.isUpdating(b)
+                && !buckets.isLoading(b)
                 && !buckets.hasState(b, decided);
         if (wanted) {
             buckets.forget(b);
@@ -889,7 +915,7 @@ public final class StepMachine {
         // them
         boolean lacks = phase == Phase.CATCHING_UP ? !buckets.hasWeights(b, decided) : buckets.weights(b) < decided;
         // an update under way makes them, and would change these once more
-        boolean now = item.step() == decided && lacks && !buckets.isUpdating(b);
+        boolean now = item.step() == decided && lacks && !buckets.isUpdating(b) && !buckets.isLoading(b);
         boolean soon = item.step() == current.step && current.preparedBy(me) && !buckets.hasWeights(b, item.step());
         boolean wanted = !buckets.isDraining() && (now || soon) && !keeps(b);
         if (wanted) {
@@ -1000,8 +1026,12 @@ public final class StepMachine {
 
     // ---- time
 
-    /** Repairs what is missing for long and complains when a step takes too long. Call every few milliseconds. */
+    /** Repairs what is missing for long and sends heartbeats. Call every few milliseconds. */
     public void onTick(long nowNs) {
+        if (nowNs >= nextHeartbeatNs) {
+            nextHeartbeatNs = nowNs + HEARTBEAT_NS;
+            port.report(heartbeat());
+        }
         if (phase == Phase.CATCHING_UP && repair.due(nowNs)) {
             fetchMissing(nowNs, false);
         } else if (phase == Phase.STEPPING) {
@@ -1020,6 +1050,21 @@ public final class StepMachine {
         }
     }
 
+    private StepNotice.Heartbeat heartbeat() {
+        Progress progress = port.progress();
+        boolean stepping = phase == Phase.STEPPING && current.step <= plan.lastStep();
+        if (progress.activity() == Activity.IDLE && waitsForSnapshot()) {
+            progress = progress.withActivity(Activity.SAVING);
+        } else if (progress.activity() == Activity.IDLE && stepping && !blocksPresent()) {
+            progress = progress.withActivity(Activity.WAITING_FOR_DATA);
+        }
+        boolean inGeneration = phase == Phase.STEPPING || phase == Phase.FINISHING;
+        long savedThrough = inGeneration ? snapshots.savedThrough(buckets.isUpdating() ? decided - 1 : decided) : -1;
+        boolean waits = inGeneration && !progress.activity().isWork() && (stepping || validation.due());
+        return new StepNotice.Heartbeat(
+                generation(), progress, savedThrough, waits ? missing().peers() : List.of());
+    }
+
     private void tickStepping(long nowNs) {
         if (current.step > plan.lastStep()) {
             return;
@@ -1035,25 +1080,10 @@ public final class StepMachine {
             stableSentNs = nowNs;
             sendStable(decided - 1);
         }
-        boolean computing = current.leaves == null;
-        long deadlineNs = deadlines.deadlineNs(
-                        current.step, generation(), plan.generation().mostLeaves(), isFirst(), computing)
-                + VALIDATION_PATIENCE * validation.tookNs();
-        if (!validation.running() && nowNs - Math.max(complainedNs, workedNs) > deadlineNs) {
-            complainedNs = nowNs;
-            deadlines.complained(current.step, generation());
-            port.report(
-                    new StepNotice.Overdue(generation(), current.step, missing().peers()));
-        }
         tryCompute(nowNs);
         if (!current.preparedBy(me)) {
             late.askStates(plan, decided, b -> buckets.hasWeights(b, decided), port, nowNs);
         }
-    }
-
-    /** Whether the present step is the first of its generation. */
-    private boolean isFirst() {
-        return current.step == plan.base().step() + 1;
     }
 
     /** What this member waits for from each peer right now. */

@@ -6,6 +6,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 
 /**
@@ -38,7 +39,7 @@ public interface StepPort {
     /** Digest the weights of some buckets, all at {@code step}; answers digested. */
     void digestWeights(long generation, long step, int[] buckets);
 
-    /** Losses of the current weights on these batches of the validation sets; answers validated. */
+    /** Losses of the current weights on these batches of the validation sets; answers validated for each, in order. */
     void validate(long generation, long step, LeafRange batches);
 
     /** Fill master state of some buckets and compute weights of others from a base; answers loaded per bucket. */
@@ -53,14 +54,17 @@ public interface StepPort {
     /** Ask a peer to send items again. */
     void ask(int peer, List<Item> missing);
 
-    /** Tell a peer that this member's leaves take long, and go on. */
-    void sayWorking(int peer);
-
     /** Ask for the blocks of these leaves, steps {@code first} to {@code last} inclusive. */
     void wantBlocks(long generation, long first, long last, LeafRange leaves);
 
-    /** Save the buckets this member is primary of, all at {@code step}, without holding up training. */
+    /** Save the buckets this member is primary of, all at {@code step}, without holding up training; answers snapshotEnded. */
     void snapshot(long generation, long step, long appliedSteps, int[] buckets);
+
+    /** Give up the snapshot under way soon; snapshotEnded still follows. */
+    void cancelSnapshot();
+
+    /** What the device is doing, and the progress counters. An operation that waits for awaited weights is idle. */
+    Progress progress();
 
     /** Tell the run coordinator. */
     void report(StepNotice notice);

@@ -1,65 +1,90 @@
 package org.steelworks.core.step;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.leaf.LeafRange;
 
 /**
- * The validation of the weights of the decided step at one member: between two steps, so that it is in the time of
- * neither. One thread.
- *
- * <p>Legal transitions: NONE → DUE (the step's weights are to be validated) → RUNNING (all of them are here) → DONE; any → NONE
- * (another step is decided, or the generation ended).
+ * A member's share of the validation of the last decided step. Losses of finished batches are kept until the weights change, so a
+ * new generation does not compute them again. One thread.
  */
 final class ValidationTurn {
-    private enum State {
-        NONE,
-        DUE,
-        RUNNING,
-        DONE
+    private final Map<Integer, Double> known = new HashMap<>();
+    /** The batches that this member has to report, or null if no validation is due. */
+    private LeafRange share;
+
+    private LeafRange running;
+    private boolean skipped;
+
+    /** The weights have changed. */
+    void forget() {
+        known.clear();
+        want(null);
     }
 
-    private State state = State.NONE;
-    private ValidationLosses losses = ValidationLosses.NONE;
-    private long beganNs;
-    private long tookNs;
-
-    /** @param due whether the weights are to be validated */
-    void next(boolean due) {
-        state = due ? State.DUE : State.NONE;
-        losses = ValidationLosses.NONE;
-        tookNs = 0;
+    /** @param batches this member's share in the present generation, or null if no validation is due */
+    void want(LeafRange batches) {
+        share = batches;
+        running = null;
+        skipped = false;
     }
 
+    /** The run is stopping: batches that are not known yet are not computed. */
+    void skipRest() {
+        skipped = outstanding();
+    }
+
+    /** Whether batches are still to be computed and none is running. */
     boolean due() {
-        return state == State.DUE;
+        return running == null && outstanding();
     }
 
-    boolean running() {
-        return state == State.RUNNING;
-    }
-
-    /** Whether something is still to be done. */
     boolean outstanding() {
-        return state == State.DUE || state == State.RUNNING;
+        return share != null && !skipped && (running != null || firstUnknown() < share.to());
     }
 
-    void begin(long nowNs) {
-        state = State.RUNNING;
-        beganNs = nowNs;
+    private int firstUnknown() {
+        int batch = share.from();
+        while (batch < share.to() && known.containsKey(batch)) {
+            batch++;
+        }
+        return batch;
     }
 
-    void end(ValidationLosses share, long nowNs) {
-        state = State.DONE;
-        losses = share;
-        tookNs = nowNs - beganNs;
+    /** Starts the first range of batches whose losses are not known. */
+    LeafRange begin() {
+        int from = firstUnknown();
+        int to = from;
+        while (to < share.to() && !known.containsKey(to)) {
+            to++;
+        }
+        running = new LeafRange(from, to);
+        return running;
     }
 
-    /** This member's share; nothing unless it is done. */
+    /** Takes in the loss of a batch. Returns whether it was the last one of the running range. */
+    boolean done(int batch, double loss) {
+        if (running == null) {
+            return false;
+        }
+        known.put(batch, loss);
+        running = batch == running.to() - 1 ? null : running;
+        return running == null;
+    }
+
+    /** This member's share, once nothing is outstanding. */
     ValidationLosses losses() {
-        return losses;
-    }
-
-    /** What this member's share took; others may take as long. */
-    long tookNs() {
-        return tookNs;
+        if (share == null) {
+            return ValidationLosses.NONE;
+        }
+        return skipped
+                ? ValidationLosses.SKIPPED
+                : new ValidationLosses(
+                        share.from(),
+                        IntStream.range(share.from(), share.to())
+                                .mapToObj(known::get)
+                                .toList());
     }
 }

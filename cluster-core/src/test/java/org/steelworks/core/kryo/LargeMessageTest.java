@@ -122,6 +122,8 @@ class LargeMessageTest {
                 -1,
                 0,
                 null,
+                0,
+                null,
                 "");
 
         WorkerProtocol.Enter arrived =

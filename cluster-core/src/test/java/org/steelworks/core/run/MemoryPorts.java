@@ -71,7 +71,8 @@ final class MemoryPorts implements RunPorts {
                     published,
                     disk.place,
                     disk.dataWait,
-                    disk.chapter));
+                    disk.chapter,
+                    false));
         }
     }
 
@@ -178,7 +179,8 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public void saved(WorkerProtocol.Saved saved) {
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        WorkerProtocol.Saved saved = (WorkerProtocol.Saved) part;
         Set<Integer> all = parts.computeIfAbsent(saved.step(), s -> new HashSet<>());
         saved.buckets().forEach(bucket -> all.add(bucket.bucket()));
         if (all.size() == plan.generation().buckets()) {
@@ -200,8 +202,13 @@ final class MemoryPorts implements RunPorts {
     }
 
     @Override
-    public void saveFailed(WorkerProtocol.SaveFailed failed) {
-        disk.host.publishFailed(failed.step(), failed.reason());
+    public void abandonSave(long step) {
+        parts.remove(step);
+    }
+
+    @Override
+    public void recordValidation(long step, double loss) {
+        throw new IllegalStateException("scripted workers validate nothing");
     }
 
     @Override

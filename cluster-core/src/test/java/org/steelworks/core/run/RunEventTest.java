@@ -54,6 +54,8 @@ class RunEventTest {
                 -1,
                 29,
                 new DataPlace(12, 3),
+                number - 1,
+                GenerationPlan.BaseValidation.SKIP,
                 "because");
     }
 

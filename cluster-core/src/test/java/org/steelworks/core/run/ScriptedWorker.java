@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -22,6 +23,8 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.StepNotice;
@@ -42,6 +45,8 @@ final class ScriptedWorker {
     private record Die() {}
 
     private record Doubt() {}
+
+    private record Beat() {}
 
     private record Complain() {}
 
@@ -64,6 +69,7 @@ final class ScriptedWorker {
     volatile String unreached;
 
     private long advanceTo;
+    private long beats;
     private final TreeMap<Long, Decision> unrecorded = new TreeMap<>();
 
     final List<String> heard = java.util.Collections.synchronizedList(new ArrayList<>());
@@ -120,7 +126,24 @@ final class ScriptedWorker {
     }
 
     private Behavior<Object> behavior() {
+        return Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(new Beat(), Duration.ofMillis(250));
+            return answers();
+        });
+    }
+
+    /** Until it is told to advance, it is as if it computed a long step. */
+    private Behavior<Object> onBeat(Beat beat) {
+        if (coordinator != null) {
+            Progress progress = new Progress(Activity.COMPUTING, ++beats, beats, 0);
+            notice(new StepNotice.Heartbeat(plan == null ? 0 : plan.generation().number(), progress, -1, List.of()));
+        }
+        return Behaviors.same();
+    }
+
+    private Behavior<Object> answers() {
         return Behaviors.setup(context -> Behaviors.receive(Object.class)
+                .onMessage(Beat.class, this::onBeat)
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
                 .onMessage(SlotProtocol.Deliver.class, this::onDeliver)
                 .onMessage(SlotProtocol.Expel.class, expel -> onDie())

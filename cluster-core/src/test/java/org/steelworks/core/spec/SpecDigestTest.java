@@ -39,7 +39,7 @@ class SpecDigestTest {
                         100,
                         0,
                         TrainSpec.Device.CPU),
-                new CheckpointSpec(folder + "/ck", 5, keep),
+                new CheckpointSpec(folder + "/ck", 5, keep, keep),
                 cluster);
     }
 

@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,10 +17,12 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.core.step.SimDurations.Operation;
 
 /** The coordinator process: one {@link CoordinatorMachine} per life; journal, ledger and checkpoints outlive it. */
 final class SimCoordinator implements CoordinatorPort {
@@ -30,10 +33,16 @@ final class SimCoordinator implements CoordinatorPort {
     /** A coordinator that is told to end waits so long for members of the running generation. */
     private static final long GRACE_NS = 1_500 * MS;
 
+    private record Save(long step, long since, boolean timed, Map<Integer, long[]> buckets) {}
+
     private final SimWorld world;
     private CoordinatorMachine machine;
     private long life;
-    private final Map<Long, Map<Integer, long[]>> parts = new HashMap<>();
+    /** What the files of reported parts hold. */
+    private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> files = new IdentityHashMap<>();
+    /** The checkpoint that is being collected or published, or null. */
+    private Save save;
+
     private final Deque<Runnable> held = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
     private long awakeAtNs;
@@ -49,7 +58,6 @@ final class SimCoordinator implements CoordinatorPort {
     /** Whether a chapter is being made durable. */
     private boolean turning;
 
-    private long partsGeneration;
     private String lastEvent = "";
 
     SimCoordinator(SimWorld world) {
@@ -69,6 +77,7 @@ final class SimCoordinator implements CoordinatorPort {
                 world.values.science.weightsDigestEvery(),
                 world.skipNonFinite,
                 world.values.science.snapshotDue(),
+                world.saveEveryNs,
                 SimValues::fold);
         long published =
                 world.checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
@@ -83,11 +92,14 @@ final class SimCoordinator implements CoordinatorPort {
             machine.recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
         machine.data(world.dataPlace, world.dataWaiting > 0);
+        if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
+            machine.validationMissing(world.ledger.size());
+        }
         tick(++life);
     }
 
     private void tick(long ofLife) {
-        world.in(10 * MS, () -> {
+        world.in(world.tickNs(10 * MS), () -> {
             if (machine != null && life == ofLife) {
                 // one that was held up sees the time before the messages that came meanwhile
                 if (world.now() >= awakeAtNs) {
@@ -159,7 +171,8 @@ final class SimCoordinator implements CoordinatorPort {
         world.trace(() -> "coordinator killed");
         machine = null;
         life++;
-        parts.clear();
+        files.clear();
+        save = null;
         held.clear();
         placing = 0;
         awakeAtNs = 0;
@@ -234,7 +247,9 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     void notice(Member member, StepNotice notice) {
-        world.trace(() -> member + " " + notice);
+        if (!(notice instanceof StepNotice.Heartbeat)) {
+            world.trace(() -> member + " " + notice);
+        }
         whenAwake(() -> {
             machine.onNotice(member, notice, world.now());
             goBackWhenInDoubt();
@@ -257,46 +272,79 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    void part(long generation, long step, Map<Integer, long[]> saved) {
-        whenAwake(() -> onPart(generation, step, saved));
+    void part(WorkerProtocol.PartReport part, Map<Integer, long[]> saved) {
+        whenAwake(() -> {
+            files.put(part, saved);
+            if (machine.plan() != null) {
+                machine.onPart(part, world.now());
+            }
+        });
     }
 
-    private void onPart(long generation, long step, Map<Integer, long[]> saved) {
-        if (generation != machine.number()) {
+    @Override
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        if (save == null) {
+            save = new Save(part.step(), machine.plan().savesSince(), timed, new HashMap<>());
+        }
+        world.check(
+                save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
+        Save open = save;
+        if (part instanceof WorkerProtocol.SaveFailed failed) {
+            later(open, MS, () -> fail(failed.reason()));
             return;
         }
-        if (partsGeneration != generation) {
-            parts.clear();
-            partsGeneration = generation;
+        open.buckets.putAll(files.remove(part));
+        if (open.buckets.size() == world.values.buckets) {
+            later(open, world.durations.of(Operation.PUBLISH), this::publishWhenDurable);
         }
-        Map<Integer, long[]> all = parts.computeIfAbsent(step, s -> new HashMap<>());
-        all.putAll(saved);
-        publishWhenDurable(life, generation, step);
     }
 
-    /** A save is given up when its generation is: the step may be computed again from other samples. */
-    private void publishWhenDurable(long ofLife, long generation, long step) {
-        Map<Integer, long[]> all = parts.get(step);
-        if (machine == null
-                || life != ofLife
-                || machine.number() != generation
-                || all == null
-                || all.size() < world.values.buckets) {
-            return;
+    @Override
+    public void abandonSave(long step) {
+        if (save != null && save.step == step) {
+            save = null;
         }
-        if (world.ledger.size() < step) {
-            world.in(20 * MS, () -> publishWhenDurable(ofLife, generation, step));
-            return;
+    }
+
+    /** Runs unless the save was given up meanwhile. */
+    @SuppressWarnings("ReferenceEquality")
+    private void later(Save open, long delayNs, Runnable action) {
+        world.in(
+                delayNs,
+                () -> whenAwake(() -> {
+                    if (save == open) {
+                        action.run();
+                    }
+                }));
+    }
+
+    private void fail(String why) {
+        long step = save.step;
+        save = null;
+        machine.onPublishFailed(step, why, world.now());
+    }
+
+    private void publishWhenDurable() {
+        Save open = save;
+        if (world.ledger.size() < open.step) {
+            later(open, world.tickNs(20 * MS), this::publishWhenDurable);
+        } else if (world.chance(0.1)) {
+            fail("no space left");
+        } else {
+            SimState state = new SimState(world.values.buckets);
+            open.buckets.forEach((b, value) -> state.set(b, value[0], value[1]));
+            for (int b = 0; b < world.values.buckets; b++) {
+                world.checkBits(
+                        state.equals(world.values.state(open.step), b),
+                        "checkpoint " + open.step + " is of another history");
+            }
+            world.checkpoints.put(open.step, state);
+            if (open.timed) {
+                world.timedCheckpoints.add(open.step);
+            }
+            save = null;
+            machine.onPublished(open.step, world.now());
         }
-        parts.remove(step);
-        if (world.chance(0.1)) {
-            machine.onPublishFailed(step, "no space left", world.now());
-            return;
-        }
-        SimState state = new SimState(world.values.buckets);
-        all.forEach((b, value) -> state.set(b, value[0], value[1]));
-        world.checkpoints.put(step, state);
-        machine.onPublished(step, world.now());
     }
 
     // ---- effects
@@ -317,6 +365,27 @@ final class SimCoordinator implements CoordinatorPort {
     public void acknowledge(Member member, long step) {
         SimWorker worker = world.workers.get(member.worker().slot());
         world.message(-1, member.worker().slot(), () -> worker.recorded(member, step));
+    }
+
+    @Override
+    public void save(Member member, long generation, long step) {
+        SimWorker worker = world.workers.get(member.worker().slot());
+        world.message(-1, member.worker().slot(), () -> worker.save(member, generation, step));
+    }
+
+    @Override
+    public boolean isLocal(Member member) {
+        return false;
+    }
+
+    @Override
+    public void recordValidation(long step, double loss) {
+        world.checkBits(
+                Double.valueOf(loss).equals(world.values.decision(step).validationLoss()),
+                "step " + step + " has another validation");
+        world.check(step == world.ledger.size(), "the validation of step " + step + " is added after later steps");
+        world.ledger.set((int) step - 1, world.values.decision(step));
+        world.madeUp++;
     }
 
     @Override
@@ -392,7 +461,7 @@ final class SimCoordinator implements CoordinatorPort {
     public void findBase() {
         checkNoStateIsGivenUp();
         long ofLife = life;
-        world.in(world.random.nextInt(50) * MS, () -> {
+        world.in(world.durations.of(Operation.FIND_BASE), () -> {
             if (machine != null && life == ofLife) {
                 long newest = world.checkpoints.keySet().stream()
                         .mapToLong(s -> s)
@@ -454,31 +523,47 @@ final class SimCoordinator implements CoordinatorPort {
                     step.durationNs() == StableStep.UNKNOWN
                             || (step.durationNs() >= 0 && step.durationNs() <= world.now()),
                     "step " + step.step() + " took " + step.durationNs() + " ns of " + world.now());
+            Decision expected = world.values.decision(decision.step());
             world.checkBits(
-                    decision.equals(world.values.decision(decision.step())),
+                    decision.equals(
+                            SimWorld.lacksValidation(decision) ? expected.withValidationLoss(Double.NaN) : expected),
                     "step " + decision.step() + " was recorded as " + decision + " instead of "
                             + world.values.decision(decision.step()));
             if (decision.step() > world.ledger.size()) {
                 world.check(decision.step() == world.ledger.size() + 1L, "the ledger skips to " + decision.step());
                 world.ledger.add(decision);
+            } else if (decision.step() == world.ledger.size() && !SimWorld.lacksValidation(decision)) {
+                world.ledger.set(world.ledger.size() - 1, decision);
             }
         }
         long ofLife = life;
+        long chapters = world.chapter + world.healed;
         long last = steps.get(steps.size() - 1).step();
-        world.in(world.random.nextInt(5) * MS, () -> {
-            if (machine != null && life == ofLife) {
+        world.in(world.durations.of(Operation.RECORD), () -> {
+            // the files answer for the steps of a chapter before the next one begins
+            if (machine != null && life == ofLife && chapters == world.chapter + world.healed) {
                 machine.onRecorded(last, world.now());
             }
         });
     }
 
     private long generationStep;
+    /** When a worker was first left out, or -1. */
+    long firstExpelledNs = -1;
 
     @Override
     public void event(RunNotice notice) {
         lastEvent = notice.type() + " " + notice.reason();
         if (notice.type() == RunNotice.Type.GENERATION) {
             generationStep = notice.step();
+            world.generations++;
+            if (save != null && save.since != machine.plan().savesSince()) {
+                save = null;
+            }
+        } else if (notice.type() == RunNotice.Type.OVERDUE) {
+            world.overdue++;
+        } else if (notice.type() == RunNotice.Type.EXPELLED && firstExpelledNs < 0) {
+            firstExpelledNs = world.now();
         } else if (notice.type() == RunNotice.Type.SLOW) {
             world.named.put(notice.worker(), notice.step() - generationStep);
         }

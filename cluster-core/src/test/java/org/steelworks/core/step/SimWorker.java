@@ -6,8 +6,11 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
@@ -16,11 +19,15 @@ import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
-import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.step.SimDurations.Operation;
 
 /**
  * A worker slot: one {@link StepMachine} per life, and memory that is overwritten in place like the real one, so that
@@ -78,7 +85,14 @@ final class SimWorker implements StepPort {
     /** Reduced buckets that are read in the memory of another worker. */
     private Map<Integer, RemoteReduced> elsewhere;
 
-    private long deviceFreeNs;
+    private SimDevice device;
+    /** Pieces of state that are arriving until then. */
+    private long receivingUntilNs;
+
+    private long received;
+    private Runnable endSnapshot;
+    private final Set<String> workDone = new HashSet<>();
+    private final Set<String> copying = new HashSet<>();
     private long computing;
     /** A computation that waits for weights, and the buckets they are of. */
     private Runnable gated;
@@ -139,7 +153,10 @@ final class SimWorker implements StepPort {
         sharedEditions = new long[world.values.buckets];
         sharing = new BitSet();
         elsewhere = new HashMap<>();
-        deviceFreeNs = 0;
+        device = new SimDevice(world);
+        endSnapshot = null;
+        workDone.clear();
+        copying.clear();
         gated = null;
         machine = new StepMachine(member, world.values.science, this);
         tick(member);
@@ -147,9 +164,11 @@ final class SimWorker implements StepPort {
     }
 
     private void tick(Member life) {
-        world.in(5 * MS, () -> {
+        world.in(world.tickNs(5 * MS), () -> {
             if (alive && life.equals(member)) {
-                whenAwake(() -> machine.onTick(world.now()));
+                if (!hangs()) {
+                    machine.onTick(world.now());
+                }
                 tick(life);
             }
         });
@@ -205,6 +224,17 @@ final class SimWorker implements StepPort {
                 }
             }
         });
+    }
+
+    /**
+     * The operation that runs on its device now, or the next one, never ends. The process lives on.
+     *
+     * @param spins whether the device thread keeps using the CPU
+     */
+    void hangDevice(boolean spins) {
+        if (alive) {
+            device.hang(spins);
+        }
     }
 
     /**
@@ -271,15 +301,32 @@ final class SimWorker implements StepPort {
         }
     }
 
+    void save(Member to, long generation, long step) {
+        if (to.equals(member)) {
+            machine.onSave(generation, step);
+        }
+    }
+
     // ---- device
 
-    private void onDevice(long durationNs, Runnable work) {
+    @Override
+    public Progress progress() {
+        received += world.now() < receivingUntilNs ? 1 : 0;
+        return device.progress(received);
+    }
+
+    private void once(String work) {
+        if (world.forbidsRepeats && !workDone.add(work)) {
+            world.check(false, id + " does this again: " + work);
+        }
+    }
+
+    private void onDevice(Activity activity, long durationNs, Runnable work) {
         Member life = member;
         // now and then the device is so slow that what it does outlives its generation
         long slowNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
         long ownNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
-        deviceFreeNs = Math.max(deviceFreeNs, world.now()) + ownNs + slowNs;
-        world.in(deviceFreeNs - world.now(), () -> {
+        device.submit(activity, ownNs + slowNs, () -> {
             if (alive && life.equals(member)) {
                 whenAwake(work);
             }
@@ -317,11 +364,10 @@ final class SimWorker implements StepPort {
         double[] losses = new double[leaves.size()];
         long[] wrong = {0};
         if (world.isLong(step, leaves)) {
-            for (int i = 0; i < SimWorld.TIMES_AS_LONG; i++) {
-                onComputing(ticket, 110 * MS, () -> machine.onWorking(world.now()));
-            }
+            onComputing(Activity.COMPUTING, ticket, SimWorld.TIMES_AS_LONG * 110 * MS, () -> {});
         }
-        onComputing(ticket, 10 * MS + world.random.nextInt(50) * MS, () -> {
+        long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS;
+        onComputing(Activity.COMPUTING, ticket, leavesNs, () -> {
             // the gradients of this step are computed in the memory of those of the step before
             edition[0]++;
             elsewhere.clear();
@@ -340,7 +386,7 @@ final class SimWorker implements StepPort {
         // the roots of one bucket after the other are ready, and on their way, before the computation has ended
         for (int b = world.values.buckets - 1; b >= 0; b--) {
             int bucket = b;
-            onComputing(ticket, 50 * MS / world.values.buckets, () -> {
+            onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
                 world.checkBits(Arrays.equals(seen, weights), "weights changed under a computation of " + id);
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
@@ -355,14 +401,15 @@ final class SimWorker implements StepPort {
             });
         }
         onComputing(
+                Activity.COMPUTING,
                 ticket,
                 0,
                 () -> machine.onLeavesDone(
                         generation, step, new LeafSums(losses, new long[losses.length]), world.now()));
     }
 
-    private void onComputing(long ticket, long durationNs, Runnable work) {
-        onDevice(durationNs, () -> {
+    private void onComputing(Activity activity, long ticket, long durationNs, Runnable work) {
+        onDevice(activity, durationNs, () -> {
             if (ticket == computing) {
                 work.run();
             }
@@ -390,13 +437,14 @@ final class SimWorker implements StepPort {
     @Override
     public void cancelCompute() {
         computing++;
+        device.cancel();
         gated = null;
     }
 
     @Override
     public void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> gathered) {
         int me = machine.index();
-        onDevice(world.random.nextInt(3) * MS, () -> {
+        onDevice(Activity.UPDATING, world.durations.of(Operation.REDUCE), () -> {
             Map<LeafTree.Node, Long> roots = read(bucket, gathered, me);
             if (roots == null) {
                 ownRoots.replaceAll((place, value) -> place.bucket == bucket ? SimValues.mix(value + 1) : value);
@@ -419,7 +467,7 @@ final class SimWorker implements StepPort {
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int me = machine.index();
         world.sums++;
-        onDevice(world.random.nextInt(3) * MS, () -> {
+        onDevice(Activity.UPDATING, world.durations.of(Operation.REDUCE), () -> {
             Map<LeafTree.Node, Long> roots = read(bucket, sum.parts(), me);
             if (roots == null) {
                 machine.onReductionLost();
@@ -481,7 +529,7 @@ final class SimWorker implements StepPort {
         world.trace(() -> member + " gen " + machine.generation() + " apply " + decision.step() + " to "
                 + java.util.Arrays.toString(buckets));
         SimValues values = world.valuesOf(machine.generation());
-        onDevice(2 * MS + world.random.nextInt(20) * MS, () -> {
+        onDevice(Activity.UPDATING, world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS, () -> {
             BitSet lost = new BitSet();
             for (int b : buckets) {
                 RemoteReduced remote = elsewhere.get(b);
@@ -510,24 +558,24 @@ final class SimWorker implements StepPort {
         for (int i = 0; i < buckets.length; i++) {
             digests[i] = SimValues.digest(state.weight(buckets[i]));
         }
-        onDevice(world.random.nextInt(5) * MS, () -> machine.onDigested(generation, step, digests, world.now()));
+        onDevice(
+                Activity.UPDATING,
+                world.durations.of(Operation.DIGEST),
+                () -> machine.onDigested(generation, step, digests, world.now()));
     }
 
     @Override
     public void validate(long generation, long step, LeafRange batches) {
         long ticket = ++computing;
-        List<Double> losses = new ArrayList<>();
         for (int batch = batches.from(); batch < batches.to(); batch++) {
             int number = batch;
-            onComputing(ticket, 5 * MS + world.random.nextInt(20) * MS, () -> {
+            onComputing(Activity.VALIDATING, ticket, world.durations.of(Operation.VALIDATE), () -> {
                 checkWeights(world.valuesOf(generation), step);
-                losses.add(SimValues.validationLoss(number, state.weights()));
+                once("validation batch " + number + " after step " + step);
+                machine.onValidated(
+                        generation, step, number, SimValues.validationLoss(number, state.weights()), world.now());
             });
         }
-        onComputing(
-                ticket,
-                0,
-                () -> machine.onValidated(generation, step, new ValidationLosses(batches.from(), losses), world.now()));
     }
 
     @Override
@@ -549,13 +597,14 @@ final class SimWorker implements StepPort {
         List<Integer> all = new ArrayList<>(states);
         all.addAll(compute);
         for (int b : all) {
-            onDevice(world.random.nextInt(5) * MS, () -> {
+            once("load of bucket " + b + " from " + base + (states.contains(b) ? "" : ", weights alone"));
+            onDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {
                 if (states.contains(b)) {
                     state.set(b, source.weight(b), source.moment(b));
                 } else {
                     state.setWeight(b, source.weight(b));
                 }
-                machine.onLoaded(generation, b, states.contains(b), world.now());
+                machine.onLoaded(b, states.contains(b), world.now());
             });
         }
     }
@@ -582,9 +631,26 @@ final class SimWorker implements StepPort {
                 long[] bytes = copy == null ? bytes(item) : copy;
                 // now and then a bucket's state takes longer than a step
                 long longerNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
-                world.in(longerNs, () -> world.frame(slot, to.slot, () -> to.arrive(generation, from, item, bytes)));
+                Runnable arrive = () -> world.frame(slot, to.slot, () -> to.arrive(generation, from, item, bytes));
+                if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
+                    copy(to, generation + " " + peer + " " + item, longerNs, arrive);
+                } else {
+                    world.in(longerNs, arrive);
+                }
             }
         });
+    }
+
+    /** State for a member that waits for it. Pieces arrive all the time, and a request for it while it is on its way changes nothing. */
+    private void copy(SimWorker to, String what, long longerNs, Runnable arrive) {
+        long durationNs = world.durations.of(Operation.COPY) + longerNs;
+        if (copying.add(what)) {
+            to.receivingUntilNs = Math.max(to.receivingUntilNs, world.now() + durationNs);
+            world.in(durationNs, () -> {
+                copying.remove(what);
+                arrive.run();
+            });
+        }
     }
 
     /** The receiver reads the bytes in this life's memory: a reduced bucket when it applies it, a root when it adds it up. */
@@ -695,17 +761,6 @@ final class SimWorker implements StepPort {
         });
     }
 
-    @Override
-    public void sayWorking(int peer) {
-        long generation = machine.generation();
-        SimWorker to = peerOf(peer);
-        world.frame(slot, to.slot, () -> {
-            if (to.machine.generation() == generation) {
-                to.machine.onPeerWorking(world.now());
-            }
-        });
-    }
-
     private SimWorker peerOf(int peer) {
         return world.workers.get(
                 machine.plan().generation().members().get(peer).worker().slot());
@@ -742,18 +797,37 @@ final class SimWorker implements StepPort {
                     id + " saves other state than that of " + step);
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
+        world.check(endSnapshot == null, id + " starts a snapshot while it writes another");
+        once("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
         Member life = member;
-        world.in(world.random.nextInt(200) * MS, () -> {
-            if (alive && life.equals(member)) {
-                world.message(slot, -1, () -> world.coordinator.part(generation, step, saved));
+        boolean[] ended = {false};
+        Consumer<WorkerProtocol.PartReport> end = part -> {
+            if (alive && life.equals(member) && !ended[0]) {
+                ended[0] = true;
+                whenAwake(() -> {
+                    endSnapshot = null;
+                    world.message(slot, -1, () -> world.coordinator.part(part, saved));
+                    machine.onSnapshotEnded(world.now());
+                });
             }
-        });
+        };
+        RunId run = new RunId("sim");
+        endSnapshot = () -> end.accept(new WorkerProtocol.SaveFailed(run, life, generation, step, "cancelled"));
+        world.in(
+                world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
+                () -> end.accept(
+                        new WorkerProtocol.Saved(run, life, generation, step, appliedSteps, "", 0, List.of())));
+    }
+
+    @Override
+    public void cancelSnapshot() {
+        if (endSnapshot != null) {
+            world.in(MS, endSnapshot);
+        }
     }
 
     @Override
     public void report(StepNotice notice) {
-        boolean stepping = machine != null && machine.phase() == StepMachine.Phase.STEPPING;
-        world.overdue += stepping && notice instanceof StepNotice.Overdue ? 1 : 0;
         Member life = member;
         if (notice instanceof StepNotice.Computed) {
             // changes nothing, so that it takes no chance from what does

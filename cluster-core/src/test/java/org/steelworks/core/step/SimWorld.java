@@ -30,6 +30,8 @@ final class SimWorld {
     private static final int BETWEEN_LONG = 7;
 
     private static final int FEW = 50;
+    /** One schedule in so many draws its durations from the whole range. Such a schedule takes a hundred times as long to simulate. */
+    private static final int SLOW_EVERY = 250;
 
     /** The end of a link: a slot, or the coordinator as -1. */
     private record Link(int from, int to) {}
@@ -100,6 +102,18 @@ final class SimWorld {
     /** Whether some leaves take fifty times as long as others. */
     final boolean longLeaves;
 
+    final SimDurations durations;
+    /** Time between timed checkpoints, or 0. */
+    final long saveEveryNs;
+
+    final Set<Long> timedCheckpoints = new HashSet<>();
+    /** Plans that were sent. */
+    int generations;
+    /** Validations that a stop cut short and a later generation made up. */
+    int madeUp;
+    /** Whether it is an error when a worker does the same load, validation batch or snapshot twice. */
+    boolean forbidsRepeats;
+
     boolean endedAsNotFinite;
     /** What {@code train.non_finite} says. */
     final boolean skipNonFinite;
@@ -125,12 +139,32 @@ final class SimWorld {
 
     /** A schedule with faults. */
     SimWorld(long seed) {
-        this(seed, true);
+        this(seed, true, seed % SLOW_EVERY == 1, false);
     }
 
     /** Without any, all workers there early, and leaves of very different length: nobody is to be blamed. */
     static SimWorld undisturbed(long seed) {
-        return new SimWorld(seed, false);
+        return new SimWorld(seed, false, false, false);
+    }
+
+    /** No faults and no joins. */
+    static SimWorld steady(long seed, boolean slow) {
+        return new SimWorld(seed, false, slow, true);
+    }
+
+    /** Long operations, and a new generation for the same workers now and then. */
+    static SimWorld withNewGenerations(long seed) {
+        SimWorld world = steady(seed, true);
+        world.forbidsRepeats = true;
+        for (int i = 0; i < 6; i++) {
+            world.in(world.sometime(i < 2 ? 300 : 3000), world.coordinator::feedMoved);
+        }
+        return world;
+    }
+
+    /** A time within what would be so many milliseconds in a schedule of short operations. */
+    private long sometime(int withinMs) {
+        return random.nextInt(withinMs) * MS * durations.stretch();
     }
 
     /** Nothing happens but that one worker is ten times as slow as the others. */
@@ -147,14 +181,16 @@ final class SimWorld {
         return world;
     }
 
-    private SimWorld(long seed, boolean disturbed) {
+    private SimWorld(long seed, boolean disturbed, boolean slow, boolean allAtOnce) {
+        durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
         replicas = 1 + random.nextInt(slots);
-        minWorkers = 1 + random.nextInt(slots);
-        int steps = 3 + random.nextInt(8) + (disturbed ? 0 : BETWEEN_LONG);
-        longLeaves = !disturbed || seed % FEW == 0;
+        minWorkers = allAtOnce ? slots : 1 + random.nextInt(slots);
+        saveEveryNs = random.nextBoolean() ? 0 : (1 + sometime(1000));
+        int steps = 3 + random.nextInt(8) + (disturbed || slow ? 0 : BETWEEN_LONG);
+        longLeaves = !slow && (!disturbed || seed % FEW == 0);
         skipNonFinite = random.nextInt(4) > 0;
         values = new SimValues(
                 leaves,
@@ -162,11 +198,11 @@ final class SimWorld {
                 steps,
                 1 + random.nextInt(4),
                 1 + random.nextInt(5),
-                random.nextInt(10) == 0 ? 1 + random.nextInt(steps) : 0);
+                random.nextInt(10) == 0 && !allAtOnce ? 1 + random.nextInt(steps) : 0);
         lossRate = random.nextInt(3) * 0.02;
         doubleRate = random.nextInt(3) * 0.02;
         faultRate = 0.5 + random.nextDouble() * 3;
-        faultsEndNs = disturbed ? (3 + random.nextInt(15)) * 1000L * MS : 0;
+        faultsEndNs = disturbed ? (3 + random.nextInt(15)) * 1000L * MS * durations.stretch() : 0;
         sharedMemory = seed % 2 == 1;
         slowCopies = random.nextInt(4) == 0;
         int hosts = 1 + random.nextInt(3);
@@ -189,41 +225,41 @@ final class SimWorld {
     }
 
     private void scheduleFaults() {
-        in(random.nextInt(1500) * MS, this::fault);
+        in(sometime(1500), this::fault);
         scheduleFault();
         if (random.nextInt(8) == 0) {
-            in(random.nextInt(3000) * MS, () -> {
+            in(sometime(3000), () -> {
                 count("stop");
                 coordinator.stop();
             });
         }
         if (random.nextInt(4) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(random.nextInt(6000) * MS, () -> {
+                in(sometime(6000), () -> {
                     count("suspend");
                     coordinator.suspend();
                 });
             }
         }
         if (random.nextInt(4) == 0) {
-            in(random.nextInt(6000) * MS, () -> {
+            in(sometime(6000), () -> {
                 count("database away");
                 journalBackNs = nowNs + random.nextInt(60_000) * MS;
             });
         }
         if (random.nextInt(3) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(random.nextInt(5000) * MS, this::changeData);
+                in(sometime(5000), this::changeData);
             }
         }
         if (random.nextInt(5) == 0) {
             for (int i = 1 + random.nextInt(2); i > 0; i--) {
-                in(random.nextInt(6000) * MS, this::replaceMachines);
+                in(sometime(6000), this::replaceMachines);
             }
         }
         if (random.nextInt(3) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
-                in(random.nextInt(5000) * MS, () -> {
+                in(sometime(5000), () -> {
                     count("feed moved");
                     coordinator.feedMoved();
                 });
@@ -295,7 +331,7 @@ final class SimWorld {
 
     /** Runs until the end of the training run; fails by exception. */
     void run() {
-        long limitNs = faultsEndNs + 600_000 * MS;
+        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.stretch());
         while (!ended) {
             Event event = queue.poll();
             if (event == null || event.atNs > limitNs) {
@@ -312,11 +348,18 @@ final class SimWorld {
             return;
         }
         check(ledger.size() == values.steps, "the ledger has " + ledger.size() + " of " + values.steps + " steps");
+        for (Decision recorded : ledger) {
+            check(!lacksValidation(recorded) || lostThrough > 0, "step " + recorded.step() + " was never validated");
+        }
         SimState last = checkpoints.get(values.steps);
         check(last != null, "no checkpoint of the last step");
         for (int b = 0; b < values.buckets; b++) {
             check(last.equals(values.state(values.steps), b), "the last checkpoint differs in bucket " + b);
         }
+    }
+
+    static boolean lacksValidation(Decision decision) {
+        return decision.validationLoss() != null && decision.validationLoss().isNaN();
     }
 
     String describe() {
@@ -370,6 +413,11 @@ final class SimWorld {
         }
     }
 
+    /** After the first half minute everybody ticks only as often as heartbeats need, which keeps hours of virtual time affordable. */
+    long tickNs(long usualNs) {
+        return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : usualNs;
+    }
+
     boolean calm() {
         return nowNs >= faultsEndNs;
     }
@@ -419,7 +467,7 @@ final class SimWorld {
     // ---- faults
 
     private void scheduleFault() {
-        in((long) (random.nextDouble() * 2000 * MS / faultRate) + MS, () -> {
+        in((long) (random.nextDouble() * 2000 * MS * durations.stretch() / faultRate) + MS, () -> {
             if (!calm()) {
                 fault();
                 scheduleFault();
@@ -429,7 +477,7 @@ final class SimWorld {
 
     private void fault() {
         int slot = random.nextInt(slots);
-        switch (random.nextInt(18)) {
+        switch (random.nextInt(19)) {
             case 0, 1, 2 -> {
                 count("kill");
                 workers.get(slot).kill();
@@ -491,6 +539,13 @@ final class SimWorld {
                 List<Link> links = linksOf(slot);
                 cutFor(links, FLAP_MS * MS);
                 in(2 * FLAP_MS * MS, () -> cutFor(links, FLAP_MS * MS));
+            }
+            case 17 -> {
+                // finding one can take minutes of virtual time, and twice as long after each one that was found
+                if (!faults.containsKey("device hangs") && random.nextInt(3) == 0) {
+                    count("device hangs");
+                    workers.get(slot).hangDevice(random.nextInt(10) == 0);
+                }
             }
             default -> {
                 count("two killed");

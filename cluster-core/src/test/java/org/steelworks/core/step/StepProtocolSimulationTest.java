@@ -2,6 +2,7 @@ package org.steelworks.core.step;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,8 @@ import org.steelworks.core.testkit.Faults;
  */
 class StepProtocolSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("steel.schedules", 10_000);
+    /** Schedules whose operations take up to 30 minutes. */
+    private static final int SLOW_SCHEDULES = SCHEDULES / 400;
 
     /** As where one prompt's answers are very long. */
     @Test
@@ -27,6 +30,74 @@ class StepProtocolSimulationTest {
             assertThat(world.named).as("slow ones with seed %s", seed).isEmpty();
         }
         assertThat(several).as("schedules in which one waits for another").isGreaterThan(100);
+    }
+
+    @Test
+    void shouldFormOneGenerationWithoutFaultsHoweverLongOperationsTake() {
+        int timed = 0;
+        long longestNs = 0;
+        for (long seed = 0; seed < 300; seed++) {
+            SimWorld world = SimWorld.steady(seed, seed < SLOW_SCHEDULES);
+            run(world, seed);
+            assertThat(world.generations).as("generations with seed %s", seed).isOne();
+            timed += world.timedCheckpoints.size();
+            longestNs = Math.max(longestNs, world.now());
+        }
+        assertThat(timed).as("timed checkpoints").isGreaterThan(100);
+        assertThat(Duration.ofNanos(longestNs)).isGreaterThan(Duration.ofHours(2));
+    }
+
+    @Test
+    void shouldNotLoadValidateOrSaveAgainInANewGeneration() {
+        int generations = 0;
+        for (long seed = 0; seed < SLOW_SCHEDULES; seed++) {
+            SimWorld world = SimWorld.withNewGenerations(seed);
+            run(world, seed);
+            generations += world.generations;
+        }
+        assertThat(generations).isGreaterThan(2 * SLOW_SCHEDULES);
+    }
+
+    @Test
+    @Faults(18)
+    void shouldFindAHungWorkerWithinSixSecondsWhenStepsAreShort() {
+        int found = 0;
+        for (long seed = 0; seed < 200; seed++) {
+            SimWorld world = SimWorld.steady(seed, false);
+            long[] hungNs = {-1};
+            hangAfterSecondStep(world, seed % 2 == 0 && world.slots > 1, hungNs);
+            run(world, seed);
+            if (hungNs[0] >= 0) {
+                assertThat(Duration.ofNanos(world.coordinator.firstExpelledNs - hungNs[0]))
+                        .as("seed %s", seed)
+                        .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(6));
+                found++;
+            }
+        }
+        assertThat(found).isGreaterThan(150);
+    }
+
+    private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hungNs) {
+        world.in(10_000_000, () -> {
+            if (world.ledger.size() < 2) {
+                hangAfterSecondStep(world, wholeProcess, hungNs);
+                return;
+            }
+            hungNs[0] = world.now();
+            if (wholeProcess) {
+                world.workers.get(0).hang(Duration.ofHours(1).toNanos());
+            } else {
+                world.workers.get(0).hangDevice(false);
+            }
+        });
+    }
+
+    private static void run(SimWorld world, long seed) {
+        try {
+            world.run();
+        } catch (RuntimeException | AssertionError e) {
+            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        }
     }
 
     @Test
@@ -79,17 +150,15 @@ class StepProtocolSimulationTest {
         long sums = 0;
         long copiedMeanwhile = 0;
         long stops = 0;
+        long madeUp = 0;
         long suspends = 0;
         long notFinite = 0;
         int undisturbed = 0;
         Map<String, Integer> faults = new TreeMap<>();
         for (long seed = only == null ? 0 : only; seed < (only == null ? SCHEDULES : only + 1); seed++) {
             SimWorld world = new SimWorld(seed);
-            try {
-                world.run();
-            } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-            }
+            run(world, seed);
+            madeUp += world.madeUp;
             events += world.events;
             steppedBack += world.steppedBack;
             dropped += world.dropped;
@@ -113,6 +182,7 @@ class StepProtocolSimulationTest {
             assertThat(copiedMeanwhile)
                     .as("buckets whose state was copied while steps went on")
                     .isGreaterThan(SCHEDULES / 2);
+            assertThat(madeUp).as("validations that a stop cut short, made up").isPositive();
             assertThat(stops).as("stops with a checkpoint, resumed").isPositive();
             assertThat(suspends)
                     .as("ends of the coordinator's node, gone on after")
@@ -127,6 +197,7 @@ class StepProtocolSimulationTest {
                             "two killed",
                             "all killed",
                             "hang",
+                            "device hangs",
                             "host killed",
                             "host cut off",
                             "host cut off one way",

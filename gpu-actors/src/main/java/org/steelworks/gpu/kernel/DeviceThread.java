@@ -23,6 +23,7 @@ public final class DeviceThread implements AutoCloseable {
 
     private final BlockingQueue<Task> queue;
     private final Thread thread;
+    private final DeviceProgress progress = new DeviceProgress();
     private boolean closed;
 
     private DeviceThread(DeviceSettings settings) {
@@ -105,6 +106,7 @@ public final class DeviceThread implements AutoCloseable {
 
     @SuppressWarnings("ReferenceEquality")
     private void loop() {
+        progress.attach();
         boolean running = true;
         while (running) {
             try {
@@ -119,6 +121,10 @@ public final class DeviceThread implements AutoCloseable {
             left.future.completeExceptionally(
                     new RejectedExecutionException("the device thread was interrupted before " + left.what));
         }
+    }
+
+    public DeviceProgress progress() {
+        return progress;
     }
 
     /** Tasks that wait. */

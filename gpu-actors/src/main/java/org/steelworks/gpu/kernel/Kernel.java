@@ -85,7 +85,9 @@ public final class Kernel {
             list.add((NDArray) argument.array());
         }
         try {
-            return IValueUtils.forward(module, list, true);
+            NDList results = IValueUtils.forward(module, list, true);
+            DeviceProgress.advance();
+            return results;
         } catch (EngineException | IllegalStateException | UnsupportedOperationException e) {
             throw new KernelException(name, describe(arguments), e);
         }

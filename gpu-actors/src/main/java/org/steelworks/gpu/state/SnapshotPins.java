@@ -30,18 +30,14 @@ public final class SnapshotPins implements SnapshotSink.Lender {
     private final Map<Integer, Pin> pins = new HashMap<>();
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
     private final int bucketBytes;
-    private final long longestWaitMs;
     private int allocated;
     private boolean abandoned;
     private long waits;
+    private volatile boolean waiting;
 
-    /**
-     * @param share part of the state that the pool may take, such as 0.05; at least one bucket
-     * @param longestWaitMs what an update waits for the disk at most
-     */
-    public SnapshotPins(RunMemory memory, double share, long longestWaitMs) {
+    /** @param share part of the state that the pool may take, such as 0.05; at least one bucket */
+    public SnapshotPins(RunMemory memory, double share) {
         this.memory = memory;
-        this.longestWaitMs = longestWaitMs;
         int largest = memory.buckets().buckets().stream()
                 .mapToInt(Bucket::length)
                 .max()
@@ -50,36 +46,34 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         this.poolBuckets = Math.max(1, (int) (memory.buckets().size() * share));
     }
 
-    /** Pins buckets at the state they have now. A snapshot that is still being written gives up. */
-    public synchronized boolean pin(int[] buckets) {
+    /** Pins buckets at the state they have now. The snapshot before must have been released. */
+    public synchronized void pin(int[] buckets) {
         if (!pins.isEmpty()) {
-            return false;
+            throw new IllegalStateException("a snapshot is still being written");
         }
         abandoned = false;
         for (int bucket : buckets) {
             pins.put(bucket, new Pin());
         }
-        return true;
     }
 
     /**
      * Before the device overwrites a bucket: keeps what the snapshot still needs. Waits for the snapshot thread where the
-     * pool is empty, but not so long that others would miss this member: then the snapshot is given up.
+     * pool is empty, until a bucket is written or the snapshot is abandoned.
      */
     public synchronized void beforeUpdate(int bucket) throws InterruptedException {
         Pin pin = pins.get(bucket);
-        long waitedFromNs = System.nanoTime();
         while (pin != null && !abandoned && pin.stage != Stage.COPIED) {
             if (pin.stage == Stage.LIVE && take(pin, bucket)) {
                 return;
             }
             waits++;
-            long leftMs = longestWaitMs - (System.nanoTime() - waitedFromNs) / 1_000_000;
-            if (leftMs <= 0) {
-                abandon();
-                return;
+            waiting = true;
+            try {
+                wait();
+            } finally {
+                waiting = false;
             }
-            wait(leftMs);
             pin = pins.get(bucket);
         }
     }
@@ -129,6 +123,11 @@ public final class SnapshotPins implements SnapshotSink.Lender {
         notifyAll();
     }
 
+    /** Whether an update is waiting for the disk now. */
+    public boolean isWaiting() {
+        return waiting;
+    }
+
     /** How often an update waited because the pool was empty. */
     public synchronized long waits() {
         return waits;
@@ -163,8 +162,8 @@ public final class SnapshotPins implements SnapshotSink.Lender {
 
     private void requireKept(Pin pin, Bucket bucket) throws IOException {
         if (pin == null || abandoned) {
-            throw new IOException("bucket " + bucket.ordinal() + " changed before its snapshot was written: the disk is"
-                    + " too slow for the steps, or the run went back to another state");
+            throw new IOException("bucket " + bucket.ordinal() + " changed before its snapshot was written: the disk"
+                    + " stalled, or the run changed to another state");
         }
     }
 

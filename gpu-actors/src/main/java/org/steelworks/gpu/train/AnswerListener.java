@@ -5,16 +5,7 @@ import org.steelworks.core.reward.AnsweredPrompt;
 /** Told of answers that a run's model writes, while it does; on the device thread, must return at once. */
 public interface AnswerListener {
     /** Tells nobody. */
-    AnswerListener NONE = new AnswerListener() {
-        @Override
-        public void working() {}
-
-        @Override
-        public void answered(AnsweredPrompt prompt) {}
-    };
-
-    /** The work goes on: a token, a layer, a reward. */
-    void working();
+    AnswerListener NONE = prompt -> {};
 
     /** All answers to a prompt are there and judged. */
     void answered(AnsweredPrompt prompt);

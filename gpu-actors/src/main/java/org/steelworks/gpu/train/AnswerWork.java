@@ -20,6 +20,7 @@ import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.network.ComputeCancelled;
 import org.steelworks.gpu.network.DeviceVectors;
 import org.steelworks.gpu.network.GradientTarget;
@@ -103,7 +104,7 @@ record AnswerWork(
     /** Whoever computes asks all the time whether to go on: each time the work has gone on. */
     private BooleanSupplier watched(BooleanSupplier cancelled) {
         return () -> {
-            listener.working();
+            DeviceProgress.advance();
             return cancelled.getAsBoolean();
         };
     }

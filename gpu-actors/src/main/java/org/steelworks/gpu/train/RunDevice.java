@@ -20,7 +20,6 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.Judge;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
@@ -52,8 +51,6 @@ import org.steelworks.gpu.tensor.Placement;
 public final class RunDevice implements AutoCloseable {
     /** Share of the state that snapshots may copy before updates wait for the disk (architecture: 5 %). */
     private static final double SNAPSHOT_POOL = 0.05;
-    /** An update waits less for the disk than other members wait for this one. */
-    private static final long SNAPSHOT_WAIT_MS = 3_000;
 
     private final RunMemory memory;
     private final WeightNarrowing narrowing;
@@ -134,7 +131,7 @@ public final class RunDevice implements AutoCloseable {
         memory.computeWeights().buffers().forEach(pages::lock);
         this.roots = new RootMemory(buckets, pages.locking(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
-        this.pins = new SnapshotPins(memory, SNAPSHOT_POOL, SNAPSHOT_WAIT_MS);
+        this.pins = new SnapshotPins(memory, SNAPSHOT_POOL);
         this.decoder = new SteelDecoder(compute, table, train.precision());
         this.weights = decoder.mirror(memory.computeWeights());
         this.judge = judge;
@@ -165,17 +162,7 @@ public final class RunDevice implements AutoCloseable {
             this.pairs = new PairWork(decoder, setup, start);
             return pairs;
         }
-        this.answers = new AnswerWork(decoder, setup, judge, start, new AnswerListener() {
-            @Override
-            public void working() {
-                listener.working();
-            }
-
-            @Override
-            public void answered(AnsweredPrompt prompt) {
-                listener.answered(prompt);
-            }
-        });
+        this.answers = new AnswerWork(decoder, setup, judge, start, prompt -> listener.answered(prompt));
         return answers;
     }
 

@@ -4,19 +4,32 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.progress.StallLimit;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.SnapshotSink;
 
-/** Writes one snapshot at a time on a thread of its own, and says what became of it. */
+/**
+ * Writes one snapshot at a time on a thread of its own. A write may take any time while buckets keep reaching the disk. A write
+ * that stalls is reported as failed, so that training continues without it. All methods belong to the agent thread.
+ */
 final class SnapshotWriter implements AutoCloseable {
+    /** Least time without a written bucket after which the disk counts as hung. */
+    static final long STALL_NS = 30_000_000_000L;
+
+    /** The final sync reports no progress, so it gets this much more for each parameter: the time of a disk with 1 MB/s. */
+    private static final long SYNC_NS_PER_ELEMENT = 12_000;
+    /** A longer gap between two ticks is a pause of this process, not of the disk. */
+    private static final long MAX_TICK_NS = 1_000_000_000L;
+
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
     private static final long CLOSE_SECONDS = 5;
 
@@ -25,13 +38,24 @@ final class SnapshotWriter implements AutoCloseable {
 
     private final SnapshotPins pins;
     private final SnapshotSink sink;
-    private final RunVoice voice;
+    private final Consumer<Runnable> agent;
     private final ExecutorService thread;
+    private final StallLimit limit = new StallLimit();
+    private final AtomicInteger written = new AtomicInteger();
+    /** The snapshot that the thread is writing, or null. */
+    private Snapshot current;
+    /** Hears its outcome; null once it was told. */
+    private Consumer<WorkerProtocol.PartReport> listener;
 
-    SnapshotWriter(SnapshotPins pins, SnapshotSink sink, RunVoice voice) {
+    private int seen;
+    private long stalledNs;
+    private long tickedNs;
+
+    /** @param agent runs a task on the agent thread */
+    SnapshotWriter(SnapshotPins pins, SnapshotSink sink, Consumer<Runnable> agent) {
         this.pins = pins;
         this.sink = sink;
-        this.voice = voice;
+        this.agent = agent;
         this.thread = Executors.newSingleThreadExecutor(task -> {
             Thread made = new Thread(task, "steel-snapshot");
             made.setDaemon(true);
@@ -39,27 +63,31 @@ final class SnapshotWriter implements AutoCloseable {
         });
     }
 
-    /** Pins the buckets at once; the rest happens on the snapshot thread. */
-    void begin(Snapshot snapshot) {
-        if (snapshot.buckets.isEmpty()) {
+    /** Pins the buckets at once and writes them on the snapshot thread. {@code outcome} is called once, later. */
+    void begin(Snapshot snapshot, Consumer<WorkerProtocol.PartReport> outcome) {
+        if (current != null) {
+            agent.accept(() -> outcome.accept(failed(snapshot, "the disk has not completed an earlier write")));
             return;
         }
-        int[] ordinals = snapshot.buckets.stream().mapToInt(Bucket::ordinal).toArray();
-        if (!pins.pin(ordinals)) {
-            fail(snapshot, "the snapshot before it is still being written: the disk is slower than the schedule");
-            return;
-        }
-        Future<?> written = thread.submit(() -> write(snapshot));
-        if (written.isCancelled()) {
-            pins.release();
-        }
+        pins.pin(snapshot.buckets.stream().mapToInt(Bucket::ordinal).toArray());
+        current = snapshot;
+        listener = outcome;
+        written.set(0);
+        seen = 0;
+        stalledNs = 0;
+        thread.execute(() -> {
+            WorkerProtocol.PartReport report = write(snapshot);
+            agent.accept(() -> ended(report));
+        });
     }
 
-    private void write(Snapshot snapshot) {
+    private WorkerProtocol.PartReport write(Snapshot snapshot) {
         try {
-            SnapshotSink.Part part = sink.write(snapshot.step, snapshot.buckets, pins);
-            pins.release();
-            voice.say(new WorkerProtocol.Saved(
+            SnapshotSink.Part part = sink.write(snapshot.step, snapshot.buckets, (bucket, use) -> {
+                pins.lend(bucket, use);
+                written.incrementAndGet();
+            });
+            return new WorkerProtocol.Saved(
                     snapshot.run,
                     snapshot.member,
                     snapshot.generation,
@@ -67,21 +95,68 @@ final class SnapshotWriter implements AutoCloseable {
                     snapshot.appliedSteps,
                     part.file(),
                     part.bytes(),
-                    part.buckets()));
+                    part.buckets());
         } catch (IOException | RuntimeException e) {
-            pins.release();
             LOG.warn("snapshot of step {} was not written", snapshot.step, e);
-            fail(snapshot, String.valueOf(e.getMessage()));
+            return failed(snapshot, String.valueOf(e.getMessage()));
+        } finally {
+            pins.release();
         }
     }
 
-    private void fail(Snapshot snapshot, String reason) {
-        voice.say(new WorkerProtocol.SaveFailed(
-                snapshot.run, snapshot.member, snapshot.generation, snapshot.step, reason));
+    private void ended(WorkerProtocol.PartReport report) {
+        current = null;
+        limit.measured(stalledNs);
+        if (listener != null && report instanceof WorkerProtocol.Saved) {
+            limit.completed();
+        }
+        tell(report);
+    }
+
+    private void tell(WorkerProtocol.PartReport report) {
+        Consumer<WorkerProtocol.PartReport> once = listener;
+        listener = null;
+        if (once != null) {
+            once.accept(report);
+        }
+    }
+
+    /** Watches the write under way. Call every few milliseconds. */
+    void tick(long nowNs) {
+        long elapsedNs = Math.min(MAX_TICK_NS, nowNs - tickedNs);
+        tickedNs = nowNs;
+        if (listener == null) {
+            return;
+        }
+        if (written.get() != seen) {
+            seen = written.get();
+            limit.measured(stalledNs);
+            stalledNs = 0;
+            return;
+        }
+        stalledNs += elapsedNs;
+        if (stalledNs >= limit.limitNs(STALL_NS + syncNs())) {
+            limit.exceeded();
+            pins.abandon();
+            tell(failed(
+                    current, "the disk has written nothing for " + TimeUnit.NANOSECONDS.toSeconds(stalledNs) + " s"));
+        }
+    }
+
+    private long syncNs() {
+        return seen < current.buckets.size()
+                ? 0
+                : SYNC_NS_PER_ELEMENT
+                        * current.buckets.stream().mapToLong(Bucket::length).sum();
+    }
+
+    private static WorkerProtocol.SaveFailed failed(Snapshot snapshot, String reason) {
+        return new WorkerProtocol.SaveFailed(snapshot.run, snapshot.member, snapshot.generation, snapshot.step, reason);
     }
 
     @Override
     public void close() {
+        listener = null;
         thread.shutdown();
         try {
             if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {

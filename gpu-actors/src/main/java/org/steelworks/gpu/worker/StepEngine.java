@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.steelworks.core.aeron.DataPlane;
@@ -33,13 +32,13 @@ import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
-import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.ItemKind;
@@ -47,10 +46,10 @@ import org.steelworks.core.step.Prepared;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.core.step.StepPort;
 import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.network.ComputeCancelled;
 import org.steelworks.gpu.reduce.BucketReducer;
-import org.steelworks.gpu.train.AnswerListener;
 import org.steelworks.gpu.train.RootListener;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.RunScience;
@@ -95,8 +94,10 @@ final class StepEngine implements StepPort {
     private int requests;
     /** As of the last tick. */
     private long partsIn;
-    /** Whether the device has told of its work since the last tick. */
-    private final AtomicBoolean working = new AtomicBoolean();
+    /** Items that arrived whole. Large items also count while they arrive, in {@link #partsIn}. */
+    private long received;
+    /** Written by the device thread. */
+    private volatile Activity activity = Activity.IDLE;
 
     /**
      * @param agent runs something on the agent thread; any thread may call it
@@ -131,17 +132,7 @@ final class StepEngine implements StepPort {
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine = new StepMachine(
                 self, RunScience.of(setup, work.memory().buckets().size()), this);
-        work.listen(new AnswerListener() {
-            @Override
-            public void working() {
-                working.set(true);
-            }
-
-            @Override
-            public void answered(AnsweredPrompt prompt) {
-                voice.say(new WorkerProtocol.Answered(setup.run(), self, prompt.within(MOST_TEXT)));
-            }
-        });
+        work.listen(prompt -> voice.say(new WorkerProtocol.Answered(setup.run(), self, prompt.within(MOST_TEXT))));
     }
 
     StepMachine machine() {
@@ -233,9 +224,7 @@ final class StepEngine implements StepPort {
             partsIn = parts;
             machine.onArriving(nowNs);
         }
-        if (working.getAndSet(false)) {
-            machine.onWorking(nowNs);
-        }
+        snapshots.tick(nowNs);
         machine.onTick(nowNs);
         links.look(plane.isReached(), plane.connected(FEED), nowNs);
         tellOfLinks(links.refusal());
@@ -264,8 +253,31 @@ final class StepEngine implements StepPort {
 
     // ---- device
 
-    private <T> void onDevice(String what, Callable<T> body, Consumer<T> answer) {
-        var unused = device.submit(what, body).whenComplete((result, error) -> {
+    @Override
+    public Progress progress() {
+        Activity now = activity;
+        if (work.pins().isWaiting()) {
+            now = Activity.SAVING;
+        } else if (weightGate != null && weightGate.isWaiting()) {
+            now = Activity.IDLE;
+        } else if (now == Activity.IDLE && validation != null) {
+            now = Activity.WAITING_FOR_DATA;
+        }
+        return new Progress(now, device.progress().done(), device.progress().cpuNs(), received + partsIn);
+    }
+
+    private <T> T tracked(Activity doing, Callable<T> body) throws Exception {
+        DeviceProgress.advance();
+        activity = doing;
+        try {
+            return body.call();
+        } finally {
+            activity = Activity.IDLE;
+        }
+    }
+
+    private <T> void onDevice(Activity doing, String what, Callable<T> body, Consumer<T> answer) {
+        var unused = device.submit(what, () -> tracked(doing, body)).whenComplete((result, error) -> {
             if (error == null) {
                 agent.accept(() -> answer.accept(result));
             } else if (error instanceof RewardFailed) {
@@ -282,6 +294,7 @@ final class StepEngine implements StepPort {
         WeightGate gate = new WeightGate(sections, awaited);
         weightGate = gate;
         onDevice(
+                Activity.COMPUTING,
                 "gradients of step " + step,
                 () -> work.compute(
                         step,
@@ -344,31 +357,21 @@ final class StepEngine implements StepPort {
                 setup.train().microBatch() * setup.sampleLength(),
                 missing -> askFeed(generation, missing, ValidationRun.STEP),
                 (batch, tokens) -> onDevice(
+                        Activity.VALIDATING,
                         "validation batch " + batch + " after step " + step,
                         () -> work.validationLoss(tokens, () -> computeTicket.get() != ticket),
                         loss -> onValidationLoss(ticket, generation, step, batch, loss)));
         validation = run;
-        if (run.ended()) {
-            agent.accept(() -> endValidation(ticket, generation, step));
-        } else {
-            run.work(System.nanoTime());
-        }
+        run.work(System.nanoTime());
     }
 
     private void onValidationLoss(long ticket, long generation, long step, int batch, double loss) {
         if (computeTicket.get() == ticket) {
-            validation.done(batch, loss, System.nanoTime());
+            validation.done(batch, System.nanoTime());
             if (validation.ended()) {
-                endValidation(ticket, generation, step);
+                validation = null;
             }
-        }
-    }
-
-    private void endValidation(long ticket, long generation, long step) {
-        if (computeTicket.get() == ticket) {
-            ValidationLosses losses = validation.losses();
-            validation = null;
-            machine.onValidated(generation, step, losses, System.nanoTime());
+            machine.onValidated(generation, step, batch, loss, System.nanoTime());
         }
     }
 
@@ -376,6 +379,7 @@ final class StepEngine implements StepPort {
     public void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> roots) {
         int me = machine.index();
         onDevice(
+                Activity.UPDATING,
                 "reduce bucket " + bucket,
                 () -> work.reduce(bucket, roots, me),
                 (Optional<BucketReducer.Reduced> result) -> result.ifPresentOrElse(
@@ -387,18 +391,23 @@ final class StepEngine implements StepPort {
     @Override
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int me = machine.index();
-        onDevice("add up a part of bucket " + bucket, () -> work.sum(bucket, sum, me), (Boolean intact) -> {
-            if (intact) {
-                machine.onSummed(generation, step, bucket, sum.node());
-            } else {
-                machine.onReductionLost();
-            }
-        });
+        onDevice(
+                Activity.UPDATING,
+                "add up a part of bucket " + bucket,
+                () -> work.sum(bucket, sum, me),
+                (Boolean intact) -> {
+                    if (intact) {
+                        machine.onSummed(generation, step, bucket, sum.node());
+                    } else {
+                        machine.onReductionLost();
+                    }
+                });
     }
 
     @Override
     public void apply(Decision decision, int[] buckets) {
         onDevice(
+                Activity.UPDATING,
                 "apply step " + decision.step(),
                 () -> work.apply(decision, buckets),
                 (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
@@ -407,6 +416,7 @@ final class StepEngine implements StepPort {
     @Override
     public void digestWeights(long generation, long step, int[] buckets) {
         onDevice(
+                Activity.UPDATING,
                 "digest weights of step " + step,
                 () -> work.digestWeights(buckets),
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
@@ -416,21 +426,22 @@ final class StepEngine implements StepPort {
     public void load(long generation, Base base, List<Integer> states, List<Integer> weights) {
         work.pins().abandon();
         for (int bucket : states) {
-            load(generation, base, bucket, true);
+            load(base, bucket, true);
         }
         for (int bucket : weights) {
-            load(generation, base, bucket, false);
+            load(base, bucket, false);
         }
     }
 
-    private void load(long generation, Base base, int bucket, boolean state) {
+    private void load(Base base, int bucket, boolean state) {
         onDevice(
+                Activity.LOADING,
                 "load bucket " + bucket,
                 () -> {
                     work.load(base, bucket, state);
                     return bucket;
                 },
-                done -> machine.onLoaded(generation, done, state, System.nanoTime()));
+                done -> machine.onLoaded(done, state, System.nanoTime()));
     }
 
     @Override
@@ -439,7 +450,16 @@ final class StepEngine implements StepPort {
         for (int bucket : buckets) {
             ranges.add(work.memory().buckets().bucket(bucket));
         }
-        snapshots.begin(new SnapshotWriter.Snapshot(setup.run(), self, generation, step, appliedSteps, ranges));
+        snapshots.begin(
+                new SnapshotWriter.Snapshot(setup.run(), self, generation, step, appliedSteps, ranges), report -> {
+                    voice.say(report);
+                    machine.onSnapshotEnded(System.nanoTime());
+                });
+    }
+
+    @Override
+    public void cancelSnapshot() {
+        work.pins().abandon();
     }
 
     // ---- to peers
@@ -508,12 +528,6 @@ final class StepEngine implements StepPort {
         FrameKey key = FrameKey.missing(
                 runTag, machine.generation(), machine.decided(), machine.index(), requests++ & Integer.MAX_VALUE);
         plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
-    }
-
-    /** Who misses nothing and says so is at work. */
-    @Override
-    public void sayWorking(int peer) {
-        ask(peer, List.of());
     }
 
     @Override
@@ -623,13 +637,16 @@ final class StepEngine implements StepPort {
         if (!concerns(key)) {
             return;
         }
+        if (key.kind() != FrameKind.MISSING) {
+            received++;
+        }
         switch (key.kind()) {
             case BLOCK -> onBlock(key, nowNs);
             case PREPARED ->
                 PreparedFrame.decode(memory)
                         .ifPresent(frame ->
                                 machine.onPrepared(key.sender(), FrameItems.prepared(key.step(), frame), nowNs));
-            case MISSING -> MissingFrame.decode(memory).ifPresent(frame -> onMissing(key.sender(), frame, nowNs));
+            case MISSING -> MissingFrame.decode(memory).ifPresent(frame -> onMissing(key.sender(), frame));
             case STATE -> {
                 Item item = FrameItems.item(key);
                 ByteBuffer state = arrivingState.remove(item);
@@ -655,11 +672,7 @@ final class StepEngine implements StepPort {
         }
     }
 
-    private void onMissing(int peer, MissingFrame frame, long nowNs) {
-        if (frame.items().isEmpty()) {
-            machine.onPeerWorking(nowNs);
-            return;
-        }
+    private void onMissing(int peer, MissingFrame frame) {
         List<Item> items = new ArrayList<>();
         for (FrameKey key : frame.items()) {
             Item item = FrameItems.item(key);

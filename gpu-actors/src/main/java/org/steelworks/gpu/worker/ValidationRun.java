@@ -1,10 +1,8 @@
 package org.steelworks.gpu.worker;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
@@ -24,7 +22,6 @@ final class ValidationRun {
     private final BlockMemory blocks;
     private final Consumer<LeafRange> ask;
     private final BiConsumer<Integer, int[]> compute;
-    private final double[] losses;
     private int next;
     private boolean computing;
     private long askedNs;
@@ -39,7 +36,6 @@ final class ValidationRun {
         this.blocks = new BlockMemory(tokens);
         this.ask = ask;
         this.compute = compute;
-        this.losses = new double[batches.size()];
         this.next = batches.from();
     }
 
@@ -82,10 +78,9 @@ final class ValidationRun {
         }
     }
 
-    /** The loss of a batch. */
-    void done(int batch, double loss, long nowNs) {
+    /** A batch is computed. */
+    void done(int batch, long nowNs) {
         computing = false;
-        losses[batch - batches.from()] = loss;
         next = batch + 1;
         askedNs = 0;
         if (!ended()) {
@@ -96,10 +91,5 @@ final class ValidationRun {
 
     boolean ended() {
         return next == batches.to();
-    }
-
-    ValidationLosses losses() {
-        return new ValidationLosses(
-                batches.from(), Arrays.stream(losses).boxed().toList());
     }
 }

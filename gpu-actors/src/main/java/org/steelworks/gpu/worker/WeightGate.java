@@ -14,6 +14,7 @@ final class WeightGate {
     private final List<List<Bucket>> sections;
     private final BitSet awaited;
     private boolean cancelled;
+    private boolean waiting;
 
     /**
      * @param sections buckets of each section
@@ -45,15 +46,23 @@ final class WeightGate {
     synchronized void await(int section) {
         while (!cancelled && !whole(section)) {
             try {
+                waiting = true;
                 wait();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new ComputeCancelled("section " + section + ": the device thread was interrupted");
+            } finally {
+                waiting = false;
             }
         }
         if (cancelled) {
             throw new ComputeCancelled("section " + section);
         }
+    }
+
+    /** Whether the device thread is waiting here for weights. */
+    synchronized boolean isWaiting() {
+        return waiting;
     }
 
     private boolean whole(int section) {

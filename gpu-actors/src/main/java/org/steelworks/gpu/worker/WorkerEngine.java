@@ -20,6 +20,8 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.spec.TrainSpec;
@@ -101,6 +103,8 @@ public final class WorkerEngine implements AutoCloseable {
             inRun(enter.run(), () -> enter(enter.plan(), enter.endpoints(), enter.feed()));
         } else if (message instanceof WorkerProtocol.Recorded recorded) {
             inRun(recorded.run(), () -> engine.recorded(recorded.step()));
+        } else if (message instanceof WorkerProtocol.Save save) {
+            inRun(save.run(), () -> engine.machine().onSave(save.generation(), save.step()));
         } else if (message instanceof WorkerProtocol.Leave leave) {
             loop.execute(() -> leave(leave.run()));
         }
@@ -140,6 +144,13 @@ public final class WorkerEngine implements AutoCloseable {
             return;
         }
         if (setup.run().equals(opening)) {
+            voice.say(new WorkerProtocol.Opening(
+                    member,
+                    new Progress(
+                            Activity.LOADING,
+                            device.progress().done(),
+                            device.progress().cpuNs(),
+                            0)));
             return;
         }
         leaveRun();
@@ -164,7 +175,8 @@ public final class WorkerEngine implements AutoCloseable {
         }
         // the gradients of the run before
         plane.reclaimMemory();
-        RunDevice work = RunDevice.open(library, setup, parts.source(setup), plane.memory(), parts.judge(setup));
+        RunDevice work = RunDevice.open(
+                library, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.judge(setup));
         work.reserve();
         boolean known = setup.train().device() == TrainSpec.Device.CPU;
         return new Opened(work, known ? peakFlops : work.peakFlops());
@@ -188,7 +200,7 @@ public final class WorkerEngine implements AutoCloseable {
         run = setup.run();
         work = opened.work;
         snapshots = new SnapshotWriter(
-                work.pins(), parts.sink(setup, member.worker().toString()), voice);
+                work.pins(), parts.sink(setup, member.worker().toString()), loop::execute);
         engine = new StepEngine(
                 setup, member, plane, device, work, snapshots, loop::execute, voice, fatal, opened.peakFlops);
         offeredNs = System.nanoTime();

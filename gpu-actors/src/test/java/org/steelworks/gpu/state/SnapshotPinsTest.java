@@ -17,10 +17,8 @@ import org.steelworks.gpu.fixture.TinyModels;
 
 @Timeout(60)
 class SnapshotPinsTest {
-    private static final long LONGEST_WAIT_MS = 50;
-
     private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
-    private final SnapshotPins pins = new SnapshotPins(memory, 0.01, LONGEST_WAIT_MS);
+    private final SnapshotPins pins = new SnapshotPins(memory, 0.01);
     private final int[] all = memory.buckets().buckets().stream()
             .mapToInt(bucket -> bucket.ordinal())
             .toArray();
@@ -41,7 +39,7 @@ class SnapshotPinsTest {
 
     @Test
     @Faults(49)
-    void aDiskThatHangsHoldsUpAnUpdateForAMomentAndLosesItsSnapshot() throws Exception {
+    void aDiskThatHangsHoldsUpAnUpdateUntilItsSnapshotIsAbandoned() throws Exception {
         CountDownLatch writing = new CountDownLatch(1);
         CountDownLatch hangs = new CountDownLatch(1);
         pins.pin(all);
@@ -57,15 +55,22 @@ class SnapshotPinsTest {
         });
         assertThat(writing.await(20, TimeUnit.SECONDS)).isTrue();
 
+        CompletableFuture<Void> verdict = CompletableFuture.runAsync(() -> {
+            while (!pins.isWaiting()) {
+                Thread.onSpinWait();
+            }
+            pins.abandon();
+        });
         pins.beforeUpdate(0);
 
+        verdict.get(20, TimeUnit.SECONDS);
         assertThat(pins.waits()).isPositive();
-        assertThat(pins.pin(all)).as("a second snapshot beside it").isFalse();
+        assertThatThrownBy(() -> pins.pin(all)).hasMessageContaining("still being written");
         hangs.countDown();
-        assertThatThrownBy(disk::join).hasMessageContaining("the disk is too slow for the steps");
+        assertThatThrownBy(disk::join).hasMessageContaining("changed before its snapshot was written");
         pins.release();
         set(7);
-        assertThat(pins.pin(all)).as("the next one").isTrue();
+        pins.pin(all);
         assertThat(written()).containsOnly(7f).hasSize(all.length);
     }
 

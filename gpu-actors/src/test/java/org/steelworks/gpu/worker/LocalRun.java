@@ -99,6 +99,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         RunPlanSettings.WEIGHTS_DIGEST_EVERY,
                         false,
                         step -> step == last,
+                        0,
                         parts -> Digest128.combine(Arrays.asList(parts))),
                 this,
                 0,
@@ -182,12 +183,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             machine.onStopReport(member, stopped.number(), stopped.report(), nowNs);
         } else if (message instanceof WorkerProtocol.Notified told) {
             machine.onNotice(member, told.notice(), nowNs);
-        } else if (message instanceof WorkerProtocol.Saved part) {
-            if (part.generation() == machine.number() && saved.size() == buckets()) {
-                machine.onPublished(part.step(), nowNs);
-            }
-        } else if (message instanceof WorkerProtocol.SaveFailed failed) {
-            machine.onPublishFailed(failed.step(), failed.reason(), nowNs);
+        } else if (message instanceof WorkerProtocol.PartReport part) {
+            machine.onPart(part, nowNs);
         } else if (message instanceof WorkerProtocol.Refused refused) {
             failure = refused.reason();
         }
@@ -223,6 +220,33 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     @Override
     public void acknowledge(Member member, long step) {
         tell(member, new WorkerProtocol.Recorded(setup.run(), step));
+    }
+
+    @Override
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        if (part instanceof WorkerProtocol.SaveFailed failed) {
+            inputs.add(() -> machine.onPublishFailed(failed.step(), failed.reason(), System.nanoTime()));
+        } else if (saved.size() == buckets()) {
+            inputs.add(() -> machine.onPublished(part.step(), System.nanoTime()));
+        }
+    }
+
+    @Override
+    public void abandonSave(long step) {}
+
+    @Override
+    public void save(Member member, long generation, long step) {
+        tell(member, new WorkerProtocol.Save(setup.run(), generation, step));
+    }
+
+    @Override
+    public boolean isLocal(Member member) {
+        return false;
+    }
+
+    @Override
+    public void recordValidation(long step, double loss) {
+        throw new IllegalStateException("nobody stops a validation here");
     }
 
     @Override

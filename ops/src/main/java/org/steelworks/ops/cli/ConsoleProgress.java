@@ -27,6 +27,9 @@ final class ConsoleProgress implements JobFollower.Listener {
             "data_added",
             "data_mixed",
             "feed",
+            "working",
+            "repeating",
+            "validated",
             "failed");
 
     private static final String REWARD = "reward";

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -22,6 +23,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.stream.javadsl.FileIO;
 import org.apache.pekko.stream.javadsl.StreamRefs;
+import org.apache.pekko.util.ByteString;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Base;
@@ -52,6 +54,7 @@ public final class RunCopies {
     private final ActorSystem<?> system;
     private final Path dir;
     private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
+    private final AtomicLong fetched = new AtomicLong();
     /** Workers of this node that serve a run; with the last one its copies go. */
     private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
 
@@ -165,6 +168,7 @@ public final class RunCopies {
                     return content.content()
                             .getSource()
                             .idleTimeout(STALL)
+                            .map(this::counted)
                             .runWith(FileIO.toPath(to.resolve(name)), system)
                             .thenAccept(written -> {
                                 if (written.count() != content.bytes()) {
@@ -174,6 +178,16 @@ public final class RunCopies {
                             });
                 })
                 .thenCompose(written -> files(host, place, folder, names, to));
+    }
+
+    private ByteString counted(ByteString piece) {
+        fetched.incrementAndGet();
+        return piece;
+    }
+
+    /** Pieces of files that this node has fetched so far. */
+    public long fetched() {
+        return fetched.get();
     }
 
     /** Brings a worker's part of a checkpoint to the others; it stays here where that fails. */

@@ -135,6 +135,7 @@ final class Words {
                             "failed",
                             "checkpoint_failed",
                             "non_finite",
+                            "repeating",
                             "differs" -> "bad";
                     case "overdue",
                             "slow",

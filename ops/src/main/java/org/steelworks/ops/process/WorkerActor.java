@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -20,8 +23,10 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.ops.copy.RunCopies;
 
@@ -38,7 +43,7 @@ import org.steelworks.ops.copy.RunCopies;
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** A process that is not up so long after its start is killed; on a busy machine the start takes a minute. */
     static final Duration UP_WITHIN = Duration.ofMinutes(3);
-    /** A process that does not answer EnterRun for so long is killed. */
+    /** A process that opens a run is killed after this long without progress. */
     static final Duration OFFER_WITHIN = Duration.ofMinutes(2);
 
     private static final Duration ENTER_AGAIN = Duration.ofSeconds(1);
@@ -114,7 +119,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private boolean givenUp;
 
     private boolean drained;
+    /** When the process was told to open its run, or last made progress with that. */
     private long enteredNs;
+
+    private Progress opening = Progress.NONE;
+    /** Steps whose checkpoint parts are on their way to the coordinator's machine. */
+    private final List<Long> sending = new ArrayList<>();
+
     private long staleFrames;
     private long nativeArrays;
 
@@ -354,6 +365,11 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             getContext().getLog().debug("worker {}: a message of {} is dropped, it is gone", worker, member);
             return this;
         }
+        if (said.message() instanceof WorkerProtocol.Opening still) {
+            enteredNs = still.progress().equals(opening) ? enteredNs : System.nanoTime();
+            opening = still.progress();
+            return this;
+        }
         if (!offered
                 && (said.message() instanceof WorkerProtocol.Offered
                         || said.message() instanceof WorkerProtocol.Refused)) {
@@ -364,15 +380,30 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             linkTrouble = unreached.reason();
         }
         if (said.message() instanceof WorkerProtocol.Saved part && claim.isFromElsewhere()) {
+            sending.add(part.step());
             getContext().pipeToSelf(copies.send(part), (done, failure) -> new Sent(part, failure));
+        } else if (said.message() instanceof WorkerProtocol.Notified told
+                && told.notice() instanceof StepNotice.Heartbeat beat) {
+            claim.heard(new WorkerProtocol.Notified(told.run(), member, withCopies(beat)));
         } else {
             claim.heard(said.message());
         }
         return this;
     }
 
+    /** Adds to a heartbeat what this node does for the process: fetching its files and sending its checkpoint parts. */
+    private StepNotice.Heartbeat withCopies(StepNotice.Heartbeat beat) {
+        Progress progress = fetching ? beat.progress().plusReceived(copies.fetched()) : beat.progress();
+        long savedThrough = beat.savedThrough();
+        if (!sending.isEmpty()) {
+            savedThrough = Math.min(savedThrough, Collections.min(sending) - 1);
+        }
+        return new StepNotice.Heartbeat(beat.generation(), progress, savedThrough, beat.missing());
+    }
+
     private Behavior<Command> onSent(Sent sent) {
         WorkerProtocol.Saved part = sent.part();
+        sending.remove(Long.valueOf(part.step()));
         if (claim.serves(part.run())) {
             claim.heard(
                     sent.failure() == null
@@ -415,6 +446,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private static Member memberOf(WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered) {
             return offered.member();
+        } else if (message instanceof WorkerProtocol.Opening still) {
+            return still.member();
         } else if (message instanceof WorkerProtocol.Refused refused) {
             return refused.member();
         } else if (message instanceof WorkerProtocol.Unreached unreached) {
@@ -423,12 +456,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return stopped.member();
         } else if (message instanceof WorkerProtocol.Notified told) {
             return told.member();
-        } else if (message instanceof WorkerProtocol.Saved saved) {
-            return saved.member();
+        } else if (message instanceof WorkerProtocol.PartReport part) {
+            return part.member();
         } else if (message instanceof WorkerProtocol.Answered answered) {
             return answered.member();
-        } else if (message instanceof WorkerProtocol.SaveFailed failed) {
-            return failed.member();
         }
         return null;
     }

@@ -22,7 +22,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
 
 /**
  * Turns what members say of their parts into saves of the run's {@link CheckpointKeeper}: a save begins with its first
- * part and is given up when its generation is. Owned by the coordinator's thread.
+ * part and is given up when a generation does not continue it. Owned by the coordinator's thread.
  */
 final class CheckpointSaves {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointSaves.class);
@@ -44,21 +44,32 @@ final class CheckpointSaves {
     }
 
     void generation(GenerationPlan next, Fingerprint items) {
+        if (plan != null && plan.savesSince() != next.savesSince() && step >= 0) {
+            abandon(step, "generation " + next.generation().number() + " began");
+        }
         plan = next;
         fingerprint = items;
-        if (step >= 0) {
-            keeper.tell(new CheckpointKeeper.Abandon(
-                    step, "generation " + next.generation().number() + " began"));
-            step = -1;
+    }
+
+    void abandon(long ofStep, String reason) {
+        keeper.tell(new CheckpointKeeper.Abandon(ofStep, reason));
+        step = step == ofStep ? -1 : step;
+    }
+
+    void part(WorkerProtocol.PartReport part, boolean timed) {
+        if (part instanceof WorkerProtocol.Saved saved) {
+            saved(saved, timed);
+        } else {
+            failed((WorkerProtocol.SaveFailed) part);
         }
     }
 
     private long number() {
-        return plan.generation().number();
+        return plan.savesSince();
     }
 
-    void saved(WorkerProtocol.Saved saved) {
-        begin(saved.step(), saved.appliedSteps());
+    private void saved(WorkerProtocol.Saved saved, boolean timed) {
+        begin(saved.step(), saved.appliedSteps(), timed);
         try {
             keeper.tell(new CheckpointKeeper.PartWritten(number(), group(saved)));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -72,14 +83,14 @@ final class CheckpointSaves {
     }
 
     /** A part that fails ends its save; one that fails before any other part came was never begun. */
-    void failed(WorkerProtocol.SaveFailed failed) {
+    private void failed(WorkerProtocol.SaveFailed failed) {
         long applied = Math.min(failed.step(), plan.base().appliedSteps());
-        begin(failed.step(), applied);
+        begin(failed.step(), applied, false);
         keeper.tell(new CheckpointKeeper.PartFailed(
                 number(), failed.step(), failed.member().toString(), failed.reason()));
     }
 
-    private void begin(long next, long appliedSteps) {
+    private void begin(long next, long appliedSteps, boolean timed) {
         if (next == step) {
             return;
         }
@@ -94,7 +105,7 @@ final class CheckpointSaves {
                 nextSample,
                 folder.model(),
                 folder.tokenizerDigest());
-        keeper.tell(new CheckpointKeeper.Begin(number(), facts, writers(), answers));
+        keeper.tell(new CheckpointKeeper.Begin(number(), facts, writers(), timed, answers));
     }
 
     /** Members that are primary of some bucket: the others have nothing to write. */

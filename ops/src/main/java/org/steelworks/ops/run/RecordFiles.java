@@ -1,7 +1,9 @@
 package org.steelworks.ops.run;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -42,6 +44,7 @@ final class RecordFiles implements Closeable {
     }
 
     private final StepLines lines;
+    private final Path metricsPath;
     private final FolderLock lock;
     private final Clock clock;
     private final LongSupplier nanoTime;
@@ -69,6 +72,7 @@ final class RecordFiles implements Closeable {
             JsonLinesFile metrics,
             EventFile events) {
         this.lines = new StepLines(folder);
+        this.metricsPath = folder.dir().resolve(METRICS);
         this.lock = lock;
         this.clock = clock;
         this.nanoTime = nanoTime;
@@ -124,6 +128,19 @@ final class RecordFiles implements Closeable {
      */
     long recorded() {
         return Math.min(ledger.lastStep(), metrics.lastStep());
+    }
+
+    /** Whether the last recorded step lacks its validation, because the run was stopped during it. */
+    boolean validationMissing() throws IOException {
+        return metrics.lastStep() == recorded() && supersededTo == 0 && MissingValidation.isIn(metricsPath);
+    }
+
+    /** Completes the line of the last step if it lacks its validation. */
+    void addValidation(long step, double result) throws IOException {
+        if (step == metrics.lastStep() && supersededTo == 0) {
+            lock.check();
+            MissingValidation.fill(metricsPath, result);
+        }
     }
 
     /** Fails where a newer coordinator owns the folder. */
@@ -230,8 +247,12 @@ final class RecordFiles implements Closeable {
             differs = found.reason();
             return;
         }
-        if (metrics.appendStep(lines.metrics(step, chapter(), supersededTo))) {
+        ObjectNode line = lines.metrics(step, chapter(), supersededTo);
+        if (metrics.appendStep(line, MissingValidation.prepare(line))) {
             supersededTo = 0;
+        } else if (decision.validationLoss() != null
+                && !decision.validationLoss().isNaN()) {
+            addValidation(decision.step(), decision.validationLoss());
         }
         reached = decision.step();
         newest = new RunProgress(

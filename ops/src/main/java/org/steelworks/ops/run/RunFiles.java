@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +39,6 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
-import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunPorts;
@@ -62,9 +62,6 @@ public final class RunFiles implements RunPorts {
     public static final Duration LOCK_WAIT_SHARED = Duration.ofMinutes(2);
 
     private static final long GROUP_CHECK_MS = 50;
-    private static final Duration LEAST_SAVE_TIME = Duration.ofSeconds(60);
-    /** Slowest disk on which a checkpoint still counts as being written, bytes per second. */
-    private static final long SLOWEST_DISK = 10_000_000;
 
     private record Waiter(long step, CompletableFuture<Outcome> done) {}
 
@@ -175,7 +172,8 @@ public final class RunFiles implements RunPorts {
                     newest == null ? 0 : newest.step(),
                     folder.data().record().place(),
                     folder.data().record().waits(),
-                    chapter(newest));
+                    chapter(newest),
+                    files.validationMissing());
         });
     }
 
@@ -217,7 +215,7 @@ public final class RunFiles implements RunPorts {
         host = coordinator;
         ActorRef<CheckpointKeeper.Answer> answers = coordinator.spawn(answers(coordinator), "checkpoint-answers");
         ActorRef<CheckpointKeeper.Command> keeper = coordinator.spawn(
-                CheckpointKeeper.create(publisher, this::durableThrough, saveTime(), CheckpointKeeper.Leftovers.KEEP),
+                CheckpointKeeper.create(publisher, this::durableThrough, CheckpointKeeper.Leftovers.KEEP),
                 "checkpoint-keeper");
         saves = new CheckpointSaves(folder, keeper, answers);
     }
@@ -231,17 +229,13 @@ public final class RunFiles implements RunPorts {
                         published.bytes(),
                         published.deleted(),
                         String.join("; ", published.notes()));
+                host.stored(published.step());
                 run(() -> gate.copied(true, () -> host.published(published.step())));
             } else if (answer instanceof CheckpointKeeper.Failed failed) {
                 host.publishFailed(failed.step(), failed.reason());
             }
             return Behaviors.same();
         });
-    }
-
-    private Duration saveTime() {
-        long bytes = 12 * ParameterTable.of(folder.model()).elements();
-        return LEAST_SAVE_TIME.plusSeconds(bytes / SLOWEST_DISK);
     }
 
     // ---- steps and events
@@ -314,20 +308,32 @@ public final class RunFiles implements RunPorts {
     }
 
     @Override
+    public void recordValidation(long step, double loss) {
+        boolean rewards = folder.objective() != null && folder.objective().grpo() != null;
+        String result = String.format(Locale.ROOT, rewards ? "validation reward %.3f" : "validation loss %.4f", loss);
+        run(() -> {
+            files.addValidation(step, loss);
+            add(RunNotice.of(RunNotice.Type.VALIDATED, generation, "", step, result));
+        });
+    }
+
+    @Override
     public void flush() {
         run(this::flushNow);
     }
 
     @Override
     public void event(RunNotice notice) {
-        run(() -> {
-            watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
-            if (files == null) {
-                early.add(notice);
-            } else {
-                files.add(notice);
-            }
-        });
+        run(() -> add(notice));
+    }
+
+    private void add(RunNotice notice) {
+        watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
+        if (files == null) {
+            early.add(notice);
+        } else {
+            files.add(notice);
+        }
     }
 
     @Override
@@ -441,13 +447,13 @@ public final class RunFiles implements RunPorts {
     }
 
     @Override
-    public void saved(WorkerProtocol.Saved saved) {
-        saves.saved(saved);
+    public void part(WorkerProtocol.PartReport part, boolean timed) {
+        saves.part(part, timed);
     }
 
     @Override
-    public void saveFailed(WorkerProtocol.SaveFailed failed) {
-        saves.failed(failed);
+    public void abandonSave(long step) {
+        saves.abandon(step, "the coordinator gave it up");
     }
 
     @Override

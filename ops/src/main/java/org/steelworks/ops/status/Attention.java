@@ -32,6 +32,7 @@ public record Attention(Kind kind, String subject, long sinceMs, List<String> wo
         DISK_FULL(Severity.URGENT),
         CHECKPOINTS_FAIL(Severity.URGENT),
         JOB_FAILED(Severity.URGENT),
+        JOB_REPEATS(Severity.URGENT),
         JOB_STUCK(Severity.URGENT),
         JOB_TOO_LARGE(Severity.URGENT),
         JOB_WAITS(Severity.URGENT),

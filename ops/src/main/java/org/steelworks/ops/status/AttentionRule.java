@@ -184,6 +184,13 @@ final class AttentionRule {
             add(Kind.JOB_FAILED, job, job.changedMs(), job.reason());
         } else if (run != null && !job.state().ended()) {
             waiting(job, run);
+            if (run.signs().repeatingMs() != 0) {
+                add(
+                        Kind.JOB_REPEATS,
+                        job,
+                        run.signs().repeatingMs(),
+                        run.signs().repeating());
+            }
             if (job.state().active()) {
                 checkpoints(job, run);
             }
@@ -219,7 +226,7 @@ final class AttentionRule {
         long allowed = Double.isNaN(run.stepSeconds())
                 ? FIRST_STEP_MS
                 : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
-        if (now - since >= allowed) {
+        if (now - since >= allowed && now - run.signs().workingMs() >= STUCK_MS) {
             add(Kind.JOB_STUCK, job, since, "", run.step());
         }
     }

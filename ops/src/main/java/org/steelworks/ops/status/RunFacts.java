@@ -18,6 +18,7 @@ import org.steelworks.core.job.JobView;
  * @param checkpointEvery the most steps between two
  * @param failingMs since when no checkpoint was saved, though it was tried
  * @param failure why
+ * @param signs what its events have said since its last step
  */
 public record RunFacts(
         long sinceMs,
@@ -29,7 +30,8 @@ public record RunFacts(
         long checkpointStep,
         long checkpointEvery,
         long failingMs,
-        String failure) {
+        String failure,
+        RunSigns signs) {
     private static final double WEIGHT = 0.2;
     /** How far a cleaning is, or an evaluation that follows a run: the reason of one that gets on. */
     private static final Pattern GETS_ON =
@@ -38,7 +40,7 @@ public record RunFacts(
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     static RunFacts begun(long nowMs) {
-        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, "");
+        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, "", RunSigns.NONE);
     }
 
     /** After a job's view; {@code before} is the one that this replaces, or null. */
@@ -59,12 +61,23 @@ public record RunFacts(
                     saved,
                     checkpointEvery,
                     job.state().active() ? failingMs : 0,
-                    failure);
+                    failure,
+                    job.state().active() ? signs : RunSigns.NONE);
         }
         boolean first = stepMs == 0;
         if (!first && job.step() == step) {
             return new RunFacts(
-                    sinceMs, step, stepMs, stepSeconds, wait, checkpointMs, saved, checkpointEvery, failingMs, failure);
+                    sinceMs,
+                    step,
+                    stepMs,
+                    stepSeconds,
+                    wait,
+                    checkpointMs,
+                    saved,
+                    checkpointEvery,
+                    failingMs,
+                    failure,
+                    signs);
         }
         double took = first || job.step() < step ? Double.NaN : (nowMs - stepMs) / 1000.0 / (job.step() - step);
         double mean = Double.isNaN(took)
@@ -80,7 +93,8 @@ public record RunFacts(
                 saved,
                 checkpointEvery,
                 failingMs,
-                failure);
+                failure,
+                job.step() == step ? signs : RunSigns.NONE);
     }
 
     /** After an event of the run. */
@@ -91,7 +105,7 @@ public record RunFacts(
             // failure
             boolean tells = checkpointMs != 0 && failingMs == 0;
             long every = tells ? Math.max(checkpointEvery, at - checkpointStep) : checkpointEvery;
-            return new RunFacts(sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), at, every, 0, "");
+            return new RunFacts(sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), at, every, 0, "", signs);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     sinceMs,
@@ -103,9 +117,21 @@ public record RunFacts(
                     checkpointStep,
                     checkpointEvery,
                     failingMs == 0 ? event.timeMs() : failingMs,
-                    event.reason());
+                    event.reason(),
+                    signs);
         }
-        return this;
+        return new RunFacts(
+                sinceMs,
+                step,
+                stepMs,
+                stepSeconds,
+                waitMs,
+                checkpointMs,
+                checkpointStep,
+                checkpointEvery,
+                failingMs,
+                failure,
+                signs.happened(event));
     }
 
     /** A reason without its numbers: another step or worker is no other reason. */

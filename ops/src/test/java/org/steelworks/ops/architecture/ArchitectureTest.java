@@ -36,6 +36,7 @@ class ArchitectureTest {
         "org.steelworks.core.tensor..",
         "org.steelworks.core.bucket..",
         "org.steelworks.core.leaf..",
+        "org.steelworks.core.progress..",
         "org.steelworks.core.generation..",
         "org.steelworks.core.ledger..",
         "org.steelworks.core.model..",

@@ -2,6 +2,8 @@ package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -60,8 +62,14 @@ class TrainSystemTest {
         assertThat(saved).isLessThan(STEPS);
         assertThat(folder.resolve("interrupted/checkpoints/step-%08d".formatted(saved)))
                 .exists();
-        finish("interrupted", 2, "--resume");
+        finish("interrupted", 2, "--resume", "--set", "checkpoint.every_minutes=0.001");
         assertSameAsCalm("interrupted");
+        assertThat(checkpointSteps("interrupted"))
+                .as("timed checkpoints")
+                .anyMatch(step -> step > saved && step % 20 != 0);
+        assertThat(folder.resolve("interrupted/checkpoints/step-00000040"))
+                .as("one of the two that are kept")
+                .exists();
     }
 
     /** The node and all its workers are killed. */
@@ -93,6 +101,17 @@ class TrainSystemTest {
                 .last()
                 .asString()
                 .contains("\"workers\":3");
+    }
+
+    private static List<Long> checkpointSteps(String run) throws IOException {
+        List<Long> steps = new ArrayList<>();
+        for (String line : Files.readAllLines(folder.resolve(run).resolve("events.jsonl"))) {
+            JsonNode event = new ObjectMapper().readTree(line);
+            if (event.path("type").asText().equals("checkpoint")) {
+                steps.add(event.path("step").asLong());
+            }
+        }
+        return steps;
     }
 
     private static void killAt(long step, String run, int workers) throws Exception {

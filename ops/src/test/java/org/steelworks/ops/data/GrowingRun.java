@@ -268,6 +268,8 @@ final class GrowingRun implements AutoCloseable {
                         -1,
                         base.step(),
                         DataPlace.NONE,
+                        0,
+                        null,
                         "test"),
                 FINGERPRINT,
                 1e9);
@@ -619,6 +621,9 @@ final class GrowingRun implements AutoCloseable {
         public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
             return kit.spawn(behavior, DispatcherSelector.blocking());
         }
+
+        @Override
+        public void stored(long step) {}
 
         @Override
         public void published(long step) {}

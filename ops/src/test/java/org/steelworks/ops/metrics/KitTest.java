@@ -26,6 +26,7 @@ import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.NodeFigures;
 import org.steelworks.ops.status.RunFacts;
+import org.steelworks.ops.status.RunSigns;
 import org.steelworks.ops.status.WorkerView;
 
 /** What monitors are given to load asks for nothing that is not there. */
@@ -46,7 +47,7 @@ class KitTest {
         meters.checkpoint(1.5);
         JobView job = new JobView(
                 new JobId(JOB), JOB, "pretrain", JobState.RUNNING, "", 0, 7, 9, 2.5, 1.0, 3, 2, "/d", 0, 0, null, null);
-        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, "");
+        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, "", new RunSigns(0, 0, ""));
         NodeFigures node = new NodeFigures(
                 "n1",
                 1,

@@ -152,6 +152,9 @@ class RunFilesTest {
             }
 
             @Override
+            public void stored(long step) {}
+
+            @Override
             public void published(long step) {
                 checkpoints.add("published " + step);
             }
@@ -187,6 +190,8 @@ class RunFilesTest {
                 -1,
                 base.step(),
                 DataPlace.NONE,
+                0,
+                null,
                 "test");
     }
 
@@ -278,7 +283,8 @@ class RunFilesTest {
         String ledger = Files.readString(folder.resolve("D/ledger.jsonl"));
 
         RunFiles again = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(again.open())).isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null)));
+        assertThat(get(again.open()))
+                .isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false));
         begin(again, plan(2, Base.initial()));
         assertThat(get(again.record(List.of(step(2), step(3))))).isInstanceOf(RunPorts.Durable.class);
         get(again.close());
@@ -427,8 +433,8 @@ class RunFilesTest {
     void shouldPublishACheckpointOnceItsStepIsOnDiskAndFindItAgain() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1))));
-        files.saved(saved(A, 1, write(0, 2, A)));
-        files.saved(saved(B, 1, write(1, 2, B)));
+        files.part(saved(A, 1, write(0, 2, A)), false);
+        files.part(saved(B, 1, write(1, 2, B)), false);
         get(files.findBase(Chapter.first(FINGERPRINT)));
         assertThat(checkpoints).isEmpty();
 
@@ -443,7 +449,7 @@ class RunFilesTest {
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT)));
+                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false));
     }
 
     @Test
@@ -465,7 +471,7 @@ class RunFilesTest {
         get(files.close());
 
         RunFiles again = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(again.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second));
+        assertThat(get(again.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false));
         begin(again, plan(3, Base.checkpoint(2, 2, opening)));
         assertThat(get(again.record(List.of(took(1, otherwise(3)), step(4))))).isInstanceOf(RunPorts.Durable.class);
         assertThat(get(again.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
@@ -497,7 +503,7 @@ class RunFilesTest {
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second));
+                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second, false));
     }
 
     @Test
@@ -549,8 +555,8 @@ class RunFilesTest {
     }
 
     private void publish(RunFiles files, long step) throws IOException {
-        files.saved(saved(A, step == 3 ? 2 : 1, write(0, step, A)));
-        files.saved(saved(B, step == 3 ? 2 : 1, write(1, step, B)));
+        files.part(saved(A, step == 3 ? 2 : 1, write(0, step, A)), false);
+        files.part(saved(B, step == 3 ? 2 : 1, write(1, step, B)), false);
         await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published " + step));
     }
 
@@ -566,8 +572,8 @@ class RunFilesTest {
     void shouldNotCountADamagedCheckpointAsPublished() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
-        files.saved(saved(A, 1, write(0, 2, A)));
-        files.saved(saved(B, 1, write(1, 2, B)));
+        files.part(saved(A, 1, write(0, 2, A)), false);
+        files.part(saved(B, 1, write(1, 2, B)), false);
         await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 2"));
         get(files.close());
         Path bucket = folder.resolve("D/checkpoints/step-00000002/buckets-node-1-w0.safetensors");
@@ -576,21 +582,21 @@ class RunFilesTest {
         Files.write(bucket, bytes);
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 0, DataPlace.NONE, false, Chapter.first(null)));
+                .isEqualTo(new RunPorts.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false));
     }
 
     @Test
     void shouldGiveASaveUpWhenItsGenerationEnds() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1))));
-        files.saved(saved(A, 1, write(0, 1, A)));
+        files.part(saved(A, 1, write(0, 1, A)), false);
 
         files.generation(plan(2, new Base(1, 1, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
 
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> Files.notExists(folder.resolve("D/checkpoints/step-00000001.tmp")));
-        files.saved(saved(A, 2, write(0, 1, A)));
-        files.saved(saved(B, 2, write(1, 1, B)));
+        files.part(saved(A, 2, write(0, 1, A)), false);
+        files.part(saved(B, 2, write(1, 1, B)), false);
         await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 1"));
     }
 
@@ -598,7 +604,7 @@ class RunFilesTest {
     void shouldTellWhyAMembersPartFailed() throws Exception {
         RunFiles files = open(1);
 
-        files.saveFailed(new WorkerProtocol.SaveFailed(new RunId("run-1"), A, 1, 3, "no space left"));
+        files.part(new WorkerProtocol.SaveFailed(new RunId("run-1"), A, 1, 3, "no space left"), false);
 
         await().atMost(Duration.ofSeconds(20)).until(() -> !checkpoints.isEmpty());
         assertThat(checkpoints.peek())

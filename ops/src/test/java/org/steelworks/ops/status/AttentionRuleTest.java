@@ -81,6 +81,27 @@ class AttentionRuleTest {
         }
     }
 
+    @Test
+    void shouldNameAJobWhoseGenerationsRepeatUntilItCompletesAStep() {
+        job(0, JobState.RUNNING, "", 5);
+        history.event(new RunEvent(START, "pretrain-0001", "repeating", 5L, null, 5L, "5 generations", null));
+        assertThat(at(1000))
+                .extracting(Attention::kind, Attention::detail)
+                .containsExactly(tuple(Kind.JOB_REPEATS, "5 generations"));
+
+        job(2000, JobState.RUNNING, "", 6);
+        assertThat(at(2000)).isEmpty();
+    }
+
+    @Test
+    void shouldNotCallAJobStuckWhileItReportsWork() {
+        job(0, JobState.RUNNING, "", 5);
+        history.event(new RunEvent(START + 39 * MINUTE, "pretrain-0001", "working", 1L, null, 5L, "validating", null));
+
+        assertThat(kinds(at(40 * MINUTE))).doesNotContain(Kind.JOB_STUCK);
+        assertThat(kinds(at(45 * MINUTE))).contains(Kind.JOB_STUCK);
+    }
+
     private static List<Kind> kinds(List<Attention> attentions) {
         return attentions.stream().map(Attention::kind).toList();
     }

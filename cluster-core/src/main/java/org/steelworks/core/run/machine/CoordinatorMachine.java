@@ -2,10 +2,13 @@ package org.steelworks.core.run.machine;
 
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.BlameRule;
@@ -13,6 +16,7 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.GenerationPlan.BaseValidation;
 import org.steelworks.core.generation.HolderPlan;
 import org.steelworks.core.generation.Machines;
 import org.steelworks.core.generation.Member;
@@ -20,7 +24,10 @@ import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.generation.RecoveryPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /**
@@ -45,13 +52,8 @@ public final class CoordinatorMachine {
         ENDED
     }
 
-    /** A worker that does not answer Stop for so long is left out. */
+    /** Least time that a worker gets to answer Stop. One whose heartbeats still arrive gets the time of a silent worker. */
     public static final long STOP_ANSWER_NS = 1_000_000_000L;
-    /**
-     * Members say something every second while they train. Once one of them hangs the others complain; where all do, or there is one
-     * alone, nobody is left who could: after so long without a word they are asked to stop, which finds out.
-     */
-    public static final long SILENCE_NS = 10_000_000_000L;
     /** After a restart of the coordinator, how long it waits for the members of the running generation. */
     public static final long RESIDENT_GRACE_NS = 2_000_000_000L;
 
@@ -75,6 +77,13 @@ public final class CoordinatorMachine {
     /** No input comes for so long only when this process itself was held up: nobody else is late then. */
     private static final long PAUSE_NS = 500_000_000L;
 
+    /** A run that has failed gives up its last checkpoint after this long without progress, or after this many failed saves. */
+    private static final long FAILING_NS = 80_000_000_000L;
+
+    private static final int FAILING_SAVES = 3;
+    /** Work that decides no step is reported after this long, and then at twice this interval. */
+    private static final long REPORT_WORK_NS = 30_000_000_000L;
+
     private final RunPlanSettings settings;
     private final CoordinatorPort port;
     private final Set<Member> registered = new TreeSet<>();
@@ -85,8 +94,12 @@ public final class CoordinatorMachine {
     private final Complaints complaints = new Complaints();
     private final NonFiniteTries nonFinite = new NonFiniteTries();
     private final RunHistory history;
-    private final Patience patience;
-    private final Liveness liveness = new Liveness();
+    private final Liveness liveness;
+    private final Standstill standstill = new Standstill();
+    private final RepeatedGenerations repeats = new RepeatedGenerations();
+    /** The newest heartbeat of each member of the newest generation. */
+    private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
+
     private final Set<Member> residents = new HashSet<>();
     /** Members of the newest generation that get state while training goes on. */
     private final Set<Member> settling = new HashSet<>();
@@ -107,8 +120,12 @@ public final class CoordinatorMachine {
     private String reason = "the run starts";
     private long phaseStartNs;
     private long lastSendNs;
-    /** When a member of the newest generation said something last, or it began to train. */
-    private long heardNs;
+    /** When the newest generation began or last decided a step. */
+    private long decidedNs;
+
+    private long reportWorkNs;
+    /** The last recorded step if it lacks its validation, otherwise -1. */
+    private long unvalidated = -1;
 
     /** Why the run ends with a checkpoint of its last decided step, or empty while it trains on. */
     private String ending = "";
@@ -116,7 +133,10 @@ public final class CoordinatorMachine {
     private String failure = "";
 
     private long failUntilNs;
-    private final SaveRetry saves = new SaveRetry();
+    private final RunSaves saves;
+    /** Saves that had failed when the run was told to end. */
+    private int failuresBeforeEnd;
+
     private long lossNs = -1;
     /** Whether a member may be at fault for why the generation changes. */
     private boolean blaming;
@@ -140,8 +160,9 @@ public final class CoordinatorMachine {
     public CoordinatorMachine(RunPlanSettings settings, CoordinatorPort port, long recorded, long published) {
         this.settings = settings;
         this.port = port;
-        this.patience = new Patience(settings.bucketElements());
+        this.liveness = new Liveness(settings.stateBytes());
         this.history = new RunHistory(recorded, published);
+        this.saves = new RunSaves(settings, port, history);
     }
 
     public Phase phase() {
@@ -179,6 +200,8 @@ public final class CoordinatorMachine {
         this.journalled = number;
         // the plan waited until that was recorded: files that say less are older copies of those that were written
         history.recover();
+        saves.enter(journalled);
+        decided = Math.max(journalled.base().step(), accepted());
         ending = stopWasRequested ? STOPPED : "";
         skipStep = journalled.skipStep();
         recovering = true;
@@ -197,6 +220,11 @@ public final class CoordinatorMachine {
         if (data.generation() > number && skipStep > data.step()) {
             skipStep = -1;
         }
+    }
+
+    /** Before any worker registers: the last recorded step lacks its validation, because the run was stopped during it. */
+    public void validationMissing(long step) {
+        unvalidated = step;
     }
 
     /** The data were changed, durably: that comes in with the next generation, which is formed now if the run is training. */
@@ -233,6 +261,7 @@ public final class CoordinatorMachine {
             throw new IllegalStateException("a chapter cannot begin while the run is " + phase + " with " + registered);
         }
         history.forgetBehind(step);
+        unvalidated = -1;
         skipStep = -1;
         nonFinite.forget();
         crashes = 0;
@@ -260,8 +289,10 @@ public final class CoordinatorMachine {
             }
         }
         if (!registered.add(member)) {
+            liveness.heard(member);
             return;
         }
+        liveness.add(member);
         port.event(notice(Type.JOINED, member, "registered with the run"));
         if (phase == Phase.WAITING) {
             if (plan != null && inGeneration == number && plan.generation().indexOf(member) >= 0) {
@@ -289,6 +320,8 @@ public final class CoordinatorMachine {
         }
         if (plan != null && residents.containsAll(plan.generation().members())) {
             residents.clear();
+            watch(nowNs);
+            standstill.formed();
             enter(Phase.RUNNING, nowNs);
             if (data.generation() > number) {
                 // a change was made durable and its generation was not: what they decided since counts no more
@@ -344,6 +377,7 @@ public final class CoordinatorMachine {
         if (!registered.remove(member)) {
             return;
         }
+        liveness.remove(member);
         round.forget(member);
         residents.remove(member);
         port.event(notice(Type.LOST, member, why));
@@ -381,8 +415,8 @@ public final class CoordinatorMachine {
     }
 
     /**
-     * The run cannot go on, though its state is good: a checkpoint of the last decided step, as far as that can be had in
-     * a bounded time, then the failure.
+     * The run cannot go on, though its state is good: a checkpoint of the last decided step, as long as saving it makes
+     * progress, then the failure.
      *
      * @param why what, where, why, for people
      */
@@ -391,13 +425,16 @@ public final class CoordinatorMachine {
             return;
         }
         failure = why;
-        failUntilNs = nowNs + patience.formingNs() + patience.savingNs();
+        failUntilNs = nowNs + FAILING_NS;
         endWith("the run fails: " + why, nowNs);
     }
 
     private void endWith(String why, long nowNs) {
         if (phase == Phase.ENDED) {
             return;
+        }
+        if (!isEnding()) {
+            failuresBeforeEnd = saves.failures();
         }
         ending = why;
         switch (phase) {
@@ -419,7 +456,7 @@ public final class CoordinatorMachine {
 
     /** For people, why no checkpoint gets onto the disk; empty while they do. */
     public String trouble() {
-        return saves.trouble();
+        return isEnding() && saves.failures() == failuresBeforeEnd ? "" : saves.trouble();
     }
 
     // ---- changing the generation
@@ -463,7 +500,7 @@ public final class CoordinatorMachine {
 
     /** A worker's answer to Stop. */
     public void onStopReport(Member member, long stopped, StopReport report, long nowNs) {
-        liveness.heard(member, nowNs);
+        liveness.heard(member);
         if (phase == Phase.STOPPING && stopped == number && round.isAsked(member)) {
             round.answered(member, data.outdates(report) ? StopReport.empty() : report);
             closeStopping(nowNs);
@@ -479,15 +516,20 @@ public final class CoordinatorMachine {
     }
 
     private void leaveOutSilent(long nowNs) {
-        for (Member silent : round.silent()) {
-            expel(silent, "no answer to Stop within " + STOP_ANSWER_NS / 1_000_000 + " ms");
+        long waitedNs = nowNs - phaseStartNs;
+        List<Member> silent = round.silent().stream()
+                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.silenceLimitNs())
+                .toList();
+        if (!silent.isEmpty()) {
+            silent.forEach(member -> expel(member, "no answer to Stop within " + waitedNs / 1_000_000 + " ms"));
+            blaming = false;
+            closeStopping(nowNs);
         }
-        blaming = false;
-        closeStopping(nowNs);
     }
 
     private void expel(Member member, String why) {
         registered.remove(member);
+        liveness.remove(member);
         round.forget(member);
         port.event(notice(Type.EXPELLED, member, why));
         port.expel(member, why);
@@ -564,10 +606,7 @@ public final class CoordinatorMachine {
 
     private void record(List<StableStep> fresh) {
         if (!fresh.isEmpty()) {
-            fresh.stream()
-                    .map(StableStep::step)
-                    .filter(settings.snapshotDue()::test)
-                    .forEach(saves::begun);
+            fresh.forEach(step -> saves.recorded(step.step()));
             port.record(fresh);
         }
     }
@@ -599,13 +638,10 @@ public final class CoordinatorMachine {
         Generation generation = new Generation(number, chosen, ranks.ranges(), holders.holders());
         settling.clear();
         settling.addAll(recovery.lacking(generation));
-        long lastStep = isEnding() ? Math.min(base.step(), settings.lastStep()) : settings.lastStep();
-        boolean due = base.step() == lastStep
-                || saves.owed()
-                || settings.snapshotDue().test(base.step());
-        boolean snapshotBase =
-                base.source() == Base.Source.MEMBERS && base.step() > 0 && base.step() > history.published() && due;
-        saves.generation(snapshotBase ? base.step() : -1);
+        BaseValidation validation = baseValidation(base);
+        long lastStep =
+                validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
+        RunSaves.Start saving = saves.plan(generation, base, has, lastStep);
         feedMoved = false;
         // a successor knows a place only by the number that follows the newest plan it finds
         boolean dataComesIn = dataWaits && number == journalled + 1;
@@ -623,16 +659,26 @@ public final class CoordinatorMachine {
                 recovery.decidedIn(),
                 GenerationPlan.sources(base, generation, has),
                 lastStep,
-                snapshotBase,
+                saving.snapshotBase(),
                 skipStep,
                 recordedThrough,
                 data,
+                saving.since(),
+                validation,
                 reason + "; " + ranks.reason());
         enter(Phase.JOURNALING, nowNs);
         if (dataComesIn) {
             port.placeData(data);
         }
         port.journal(pending);
+    }
+
+    /** A run that is told to end does not wait for a validation. When it resumes, a generation of its own makes that up. */
+    private BaseValidation baseValidation(Base base) {
+        if (isEnding()) {
+            return BaseValidation.SKIP;
+        }
+        return base.step() == unvalidated ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
     }
 
     /** The plan is durable. */
@@ -648,9 +694,22 @@ public final class CoordinatorMachine {
         last.begin();
         decided = plan.base().step();
         enter(Phase.FORMING, nowNs);
-        liveness.begin(plan.generation().members(), nowNs);
+        saves.enter(plan);
+        watch(nowNs);
         port.event(RunNotice.of(Type.GENERATION, number, "", plan.base().step(), plan.reason()));
+        String repeating = repeats.formed(plan.reason());
+        if (!repeating.isEmpty()) {
+            port.event(RunNotice.of(Type.REPEATING, number, "", plan.base().step(), repeating));
+        }
         sendPlan(nowNs);
+    }
+
+    /** Starts to watch the progress of the newest generation. */
+    private void watch(long nowNs) {
+        beats.clear();
+        standstill.generation(plan.generation().members());
+        decidedNs = nowNs;
+        reportWorkNs = nowNs + REPORT_WORK_NS;
     }
 
     private void sendPlan(long nowNs) {
@@ -671,11 +730,13 @@ public final class CoordinatorMachine {
                 && plan.generation().number() == number
                 && plan.generation().indexOf(member) >= 0
                 && (phase == Phase.FORMING || phase == Phase.RUNNING || phase == Phase.ENDING);
+        liveness.heard(member);
+        if (notice instanceof StepNotice.Heartbeat beat) {
+            onHeartbeat(member, beat, current, nowNs);
+        }
         if (!current) {
             return;
         }
-        heardNs = nowNs;
-        liveness.heard(member, nowNs);
         if (notice instanceof StepNotice.Ready) {
             onReady(member, nowNs);
         } else if (notice instanceof StepNotice.Stable stable) {
@@ -697,6 +758,18 @@ public final class CoordinatorMachine {
         }
     }
 
+    /** @param current whether the sender has entered the newest generation; until then its node may be copying files for it */
+    private void onHeartbeat(Member member, StepNotice.Heartbeat beat, boolean current, long nowNs) {
+        Progress before = liveness.beat(member, beat.progress(), nowNs);
+        if (plan != null && plan.generation().indexOf(member) >= 0) {
+            standstill.beat(before, beat.progress());
+        }
+        if (current) {
+            beats.put(member, beat);
+            saves.onSavedThrough(member, beat.savedThrough(), nowNs);
+        }
+    }
+
     private void onComputed(Member member, StepNotice.Computed computed) {
         StragglerRule.Finding found = stragglers.said(member, computed.leavesNs(), members());
         if (found != null) {
@@ -712,7 +785,7 @@ public final class CoordinatorMachine {
     private void onReady(Member member, long nowNs) {
         ready.add(member);
         if (phase == Phase.FORMING && ready.containsAll(plan.generation().members())) {
-            patience.ready();
+            standstill.formed();
             enter(Phase.RUNNING, nowNs);
             port.event(RunNotice.of(Type.READY, number, "", plan.base().step(), "all members are ready"));
             if (last.isFinishedBy(members()) || isEnding()) {
@@ -747,10 +820,22 @@ public final class CoordinatorMachine {
             return;
         }
         boolean boundary = stable.decided() > decided;
-        decided = Math.max(decided, stable.decided());
+        if (boundary) {
+            stepsDecided(stable.decided(), nowNs);
+        }
         if (boundary && !joining.isEmpty() && phase == Phase.RUNNING && wantsMore()) {
             change(joining, nowNs);
         }
+    }
+
+    private void stepsDecided(long through, long nowNs) {
+        liveness.stepDecided(plan.generation().members());
+        standstill.stepsDecided(through - decided);
+        saves.stepsDecided(through - decided);
+        repeats.decided(through);
+        decided = through;
+        decidedNs = nowNs;
+        reportWorkNs = nowNs + REPORT_WORK_NS;
     }
 
     private void recovered(long step, long nowNs) {
@@ -784,11 +869,25 @@ public final class CoordinatorMachine {
             recovered(end.step(), nowNs);
         }
         StableStep decision = last.decision(settings.bucketElements().length, settings.digestFold());
+        Double validation = last.validation();
         if (decision != null) {
-            record(history.accept(List.of(decision)));
+            List<StableStep> fresh = history.accept(List.of(decision));
+            if (!fresh.isEmpty()
+                    && plan.validation() == BaseValidation.SKIP
+                    && validation != null
+                    && validation.isNaN()) {
+                unvalidated = end.step();
+            }
+            record(fresh);
         } else if (!history.knows(end.step())) {
             change(history.lost(end.step()), nowNs);
             return;
+        }
+        if (unvalidated == end.step() && plan.validation() != BaseValidation.SKIP) {
+            unvalidated = -1;
+            if (validation != null) {
+                port.recordValidation(end.step(), validation);
+            }
         }
         if (phase == Phase.RUNNING) {
             enter(Phase.ENDING, nowNs);
@@ -802,9 +901,15 @@ public final class CoordinatorMachine {
                 && last.isFinishedBy(members())
                 && history.isRecorded(plan.lastStep())
                 && history.published() >= plan.lastStep();
-        if (done) {
+        if (!done) {
+            return;
+        }
+        boolean completed = plan.lastStep() >= settings.lastStep() && unvalidated != plan.lastStep();
+        if (completed || isEnding()) {
             enter(Phase.ENDED, nowNs);
-            end(plan.lastStep(), plan.lastStep() >= settings.lastStep());
+            end(plan.lastStep(), completed);
+        } else {
+            change("training resumes after step " + plan.lastStep(), nowNs);
         }
     }
 
@@ -826,12 +931,16 @@ public final class CoordinatorMachine {
         if (phase != Phase.RUNNING) {
             return;
         }
-        complaints.heard(plan.generation().indexOf(member), overdue, nowNs);
-        port.event(notice(
-                Type.OVERDUE, member, "step " + overdue.step() + " is overdue, missing from " + overdue.missing()));
+        complain(member, overdue, nowNs);
         if (silent().isPresent()) {
             blameOverdue(nowNs);
         }
+    }
+
+    private void complain(Member member, StepNotice.Overdue overdue, long nowNs) {
+        complaints.heard(plan.generation().indexOf(member), overdue, nowNs);
+        port.event(notice(
+                Type.OVERDUE, member, "step " + overdue.step() + " is overdue, missing from " + overdue.missing()));
     }
 
     /** Whom all others miss: its answer to Stop would not keep it in the run, so nobody waits for that. */
@@ -901,6 +1010,7 @@ public final class CoordinatorMachine {
                 expel(member, doubt.reason());
             } else {
                 registered.remove(member);
+                liveness.remove(member);
                 port.release(member, doubt.reason());
             }
         }
@@ -924,34 +1034,42 @@ public final class CoordinatorMachine {
 
     // ---- checkpoints
 
+    /** A member has written its part of a checkpoint, or has failed to. */
+    public void onPart(WorkerProtocol.PartReport part, long nowNs) {
+        saves.onPart(part, nowNs);
+    }
+
+    /** A checkpoint is on this node's disk. It is published once the other control nodes have their copies. */
+    public void onStored(long step, long nowNs) {
+        saves.onStored(step, nowNs);
+    }
+
     /** A checkpoint of {@code step} is on disk and valid. */
     public void onPublished(long step, long nowNs) {
-        history.onPublished(step);
-        saves.published(step, nowNs);
-        port.event(RunNotice.of(Type.CHECKPOINT, number, "", step, "checkpoint published"));
+        saves.onPublished(step, nowNs);
         tryEnd(nowNs);
     }
 
     /** A checkpoint could not be written: training goes on, and it is tried again. */
     public void onPublishFailed(long step, String why, long nowNs) {
-        port.event(RunNotice.of(Type.CHECKPOINT_FAILED, number, "", step, why));
-        saves.failed(step, why, plan != null && step >= plan.lastStep(), nowNs);
+        saves.onFailed(step, why, nowNs);
     }
 
     // ---- time
 
     /** Sends again what is not answered and gives up on who is silent. Call every few tens of milliseconds. */
     public void onTick(long nowNs) {
-        long heldUpNs = tickedNs < 0 ? 0 : nowNs - tickedNs;
+        long elapsedNs = tickedNs < 0 ? 0 : nowNs - tickedNs;
         tickedNs = nowNs;
-        if (heldUpNs >= PAUSE_NS) {
-            phaseStartNs += heldUpNs;
-            heardNs += heldUpNs;
-            liveness.heldUp(heldUpNs);
-            complaints.heldUp(heldUpNs);
+        if (elapsedNs >= PAUSE_NS) {
+            phaseStartNs += elapsedNs;
+            complaints.heldUp(elapsedNs);
+        } else {
+            liveness.elapsed(elapsedNs);
+            standstill.elapsed(elapsedNs);
         }
-        if (!failure.isEmpty() && phase != Phase.ENDED && nowNs >= failUntilNs) {
-            fail(failure + (saves.trouble().isEmpty() ? "" : "; besides, " + saves.trouble()));
+        if (!failure.isEmpty() && phase != Phase.ENDED) {
+            tickFailing(nowNs);
         }
         switch (phase) {
             case WAITING -> leaveWaiting(nowNs);
@@ -962,79 +1080,133 @@ public final class CoordinatorMachine {
         }
     }
 
+    private void tickFailing(long nowNs) {
+        if (saves.isPublishing()
+                || registered.stream()
+                        .anyMatch(member -> liveness.activity(member).isWork())) {
+            failUntilNs = nowNs + FAILING_NS;
+        }
+        if (nowNs >= failUntilNs || saves.failures() - failuresBeforeEnd >= FAILING_SAVES) {
+            fail(failure + (saves.trouble().isEmpty() ? "" : "; besides, " + saves.trouble()));
+        }
+    }
+
     private void tickStopping(long nowNs) {
-        if (nowNs - phaseStartNs >= STOP_ANSWER_NS) {
-            leaveOutSilent(nowNs);
-        } else if (nowNs - lastSendNs >= RESEND_NS) {
+        if (nowNs - lastSendNs >= RESEND_NS) {
             lastSendNs = nowNs;
             round.silent().forEach(member -> port.stop(member, number));
+        }
+        if (nowNs - phaseStartNs >= STOP_ANSWER_NS) {
+            leaveOutSilent(nowNs);
         }
     }
 
     private void tickForming(long nowNs) {
-        if (nowNs - phaseStartNs >= patience.formingNs()) {
+        if (replacesDeadOrHung(nowNs)) {
+            return;
+        }
+        if (standstill.formingStalls() && liveness.allHeard(plan.generation().members())) {
             List<Member> late = plan.generation().members().stream()
                     .filter(member -> !ready.contains(member))
                     .toList();
-            if (patience.late()) {
-                late.forEach(member -> expel(
-                        member,
-                        "not ready " + patience.formingNs() / 1_000_000_000 + " s after its plan, several times"));
-            }
-            if (late.size() == members()) {
-                patience.allLate();
+            if (standstill.formingFailed(late.size() == members())) {
+                String why = "not ready after " + Liveness.seconds(standstill.quietNs())
+                        + " s without progress, in several generations";
+                late.forEach(member -> expel(member, why));
             }
             changeForLateness(
                     "not ready in time: " + late.stream().map(Member::worker).toList(), nowNs);
             return;
         }
-        if (!leavesOutWhoHangs(nowNs) && nowNs - lastSendNs >= RESEND_NS) {
+        reportLongWork(nowNs);
+        if (nowNs - lastSendNs >= RESEND_NS) {
             sendPlan(nowNs);
         }
     }
 
-    /**
-     * Until a generation has decided its first step, for which members wait longer than for others.
-     *
-     * @return whether another generation follows for that
-     */
-    private boolean leavesOutWhoHangs(long nowNs) {
-        List<Member> silent = liveness.silent(nowNs);
-        if (silent.isEmpty()) {
-            // about an older generation: that has ended for everybody, so it changes nothing and is answered
-            liveness.toAsk(nowNs).forEach(member -> port.stop(member, number - 1));
+    /** Returns whether a member was left out, so that another generation follows. */
+    private boolean replacesDeadOrHung(long nowNs) {
+        List<Member> members = plan.generation().members();
+        List<Liveness.Verdict> verdicts =
+                liveness.verdicts(members, members.stream().allMatch(port::isLocal), nowNs);
+        if (verdicts.isEmpty()) {
             return false;
         }
+        Liveness.Verdict first = verdicts.get(0);
         if (lossNs < 0) {
-            lossNs = nowNs - Liveness.SILENT_NS;
+            lossNs = first.sinceNs();
         }
-        String why = "no answer for " + Liveness.SILENT_NS / 1_000_000_000 + " s in a new generation";
-        silent.forEach(member -> expel(member, why));
-        change(why + ": " + silent.stream().map(Member::worker).toList(), nowNs);
+        verdicts.forEach(verdict -> expel(verdict.member(), verdict.reason()));
+        change(first.member().worker() + " was lost: " + first.reason(), nowNs);
         return true;
     }
 
     private void tickRunning(long nowNs) {
-        boolean unsaved = history.published() < plan.lastStep();
-        if (saves.due(nowNs) && (!last.hasBegun() || (last.isFinishedBy(members()) && unsaved))) {
+        boolean finished = last.isFinishedBy(members());
+        if (saves.isRetryDue(nowNs) && (!last.hasBegun() || (finished && history.published() < plan.lastStep()))) {
             change("a checkpoint that could not be written is tried again", nowNs);
             return;
         }
-        if (phase == Phase.ENDING && unsaved && nowNs - phaseStartNs >= patience.savingNs()) {
-            change("the last step's checkpoint is not published yet", nowNs);
-            return;
-        }
-        boolean first = phase == Phase.RUNNING && decided == plan.base().step();
-        if (first && leavesOutWhoHangs(nowNs)) {
+        // once the files have all parts of the last checkpoint, the run needs no worker any more
+        if (!(finished && saves.isPublishing()) && replacesDeadOrHung(nowNs)) {
             return;
         }
         if (complaints.due(nowNs)) {
             blameOverdue(nowNs);
-        } else if (phase == Phase.RUNNING && nowNs - heardNs >= SILENCE_NS) {
-            if (lossNs < 0) {
-                lossNs = heardNs;
-            }
-            change("no worker has said anything for " + SILENCE_NS / 1_000_000_000 + " s", nowNs);
+        } else if (!finished && standsStill()) {
+            blameStandstill(nowNs);
+        } else {
+            reportLongWork(nowNs);
+            requestTimedSave(nowNs);
+        }
+    }
+
+    /** While a member is silent, the verdict on that member comes first. */
+    private boolean standsStill() {
+        List<Member> members = plan.generation().members();
+        return liveness.allHeard(members)
+                && standstill.stepStalls(
+                        members.stream().map(liveness::activity).toList());
+    }
+
+    /** All members are waiting. Their heartbeats say for whom. */
+    private void blameStandstill(long nowNs) {
+        if (lossNs < 0) {
+            lossNs = nowNs - standstill.quietNs();
+        }
+        for (Member member : plan.generation().members()) {
+            StepNotice.Heartbeat beat = beats.get(member);
+            complain(
+                    member,
+                    new StepNotice.Overdue(number, decided + 1, beat == null ? List.of() : beat.missing()),
+                    nowNs);
+        }
+        blameOverdue(nowNs);
+    }
+
+    private void reportLongWork(long nowNs) {
+        if (nowNs < reportWorkNs) {
+            return;
+        }
+        reportWorkNs = nowNs + 2 * REPORT_WORK_NS;
+        Activity busiest = saves.isPublishing() && last.isFinishedBy(members())
+                ? Activity.SAVING
+                : plan.generation().members().stream()
+                        .map(liveness::activity)
+                        .max(Comparator.naturalOrder())
+                        .orElseThrow();
+        String doing = busiest == Activity.IDLE ? "transferring weights or gradients" : busiest.text();
+        if (busiest.isWork() || standstill.quietNs() < Standstill.STEP_NS) {
+            String what = "no new step for " + Liveness.seconds(nowNs - decidedNs) + " s; the workers are " + doing;
+            port.event(RunNotice.of(Type.WORKING, number, "", decided, what));
+        }
+    }
+
+    private void requestTimedSave(long nowNs) {
+        long step = saves.timedStep(decided, nowNs);
+        if (step >= 0 && nowNs - lastSendNs >= RESEND_NS) {
+            lastSendNs = nowNs;
+            plan.generation().members().forEach(member -> port.save(member, number, step));
         }
     }
 
@@ -1050,7 +1222,6 @@ public final class CoordinatorMachine {
         phase = next;
         phaseStartNs = nowNs;
         lastSendNs = nowNs;
-        heardNs = nowNs;
     }
 
     private RunNotice notice(Type type, Member member, String why) {

@@ -5,6 +5,7 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.protocol.WorkerProtocol;
 
 /** What a {@link CoordinatorMachine} causes. Every call returns at once; answers come back as inputs of the machine. */
 public interface CoordinatorPort {
@@ -16,6 +17,12 @@ public interface CoordinatorPort {
 
     /** Tell a member that ledger and metrics have all steps up to {@code step}. */
     void acknowledge(Member member, long step);
+
+    /** Tell a member to save the state after {@code step}. */
+    void save(Member member, long generation, long step);
+
+    /** Whether a member runs on the coordinator's node, so that its silence cannot be the network's. */
+    boolean isLocal(Member member);
 
     /** Let a worker go: the run has ended or does not want it. */
     void release(Member member, String reason);
@@ -34,6 +41,19 @@ public interface CoordinatorPort {
 
     /** Write steps to ledger and metrics, in order; answered by recorded once durable. */
     void record(List<StableStep> steps);
+
+    /** Add the result of its validation to the last recorded step, which lacks it. */
+    void recordValidation(long step, double loss);
+
+    /**
+     * Hand a member's part to the checkpoint that is being collected; answered by published or publishFailed once all are in.
+     *
+     * @param timed whether the checkpoint must not evict the scheduled ones
+     */
+    void part(WorkerProtocol.PartReport part, boolean timed);
+
+    /** Give up the checkpoint of a step and remove its parts; not answered. */
+    void abandonSave(long step);
 
     /** Tell the run's event file and whoever watches. */
     void event(RunNotice notice);

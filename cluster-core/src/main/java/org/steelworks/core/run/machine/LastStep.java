@@ -44,9 +44,13 @@ final class LastStep {
         if (last == null) {
             return null;
         }
-        Double validation = ValidationLosses.mean(
+        return last.withWeightsDigest(digest(buckets, fold)).withValidationLoss(validation());
+    }
+
+    /** The mean validation loss; null if none was due, NaN if it was skipped. */
+    Double validation() {
+        return ValidationLosses.mean(
                 said.values().stream().map(StepNotice.Finished::validation).toList());
-        return last.withWeightsDigest(digest(buckets, fold)).withValidationLoss(validation);
     }
 
     private Digest128 digest(int buckets, Function<Digest128[], Digest128> fold) {

@@ -1,60 +1,177 @@
 package org.steelworks.core.run.machine;
 
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
+import org.steelworks.core.progress.StallLimit;
 
 /**
- * Which members of a new generation are still there. Becoming ready takes as long as copying their state does, and the first step
- * longer than others, so that members are late to miss one that hangs meanwhile: each is asked again and again, and a process that
- * lives answers at once, whatever its device does.
+ * Decides from heartbeats which workers are dead and which are hung. A worker without heartbeats is dead. A worker whose device
+ * operation does not advance the progress counter is hung. Time is counted in ticks and heartbeats, so a pause of the coordinator
+ * counts against nobody.
  */
 final class Liveness {
-    /** Whoever was not heard of for so long is asked. */
-    static final long ASK_NS = 500_000_000L;
-    /** Without an answer for so long a member is given up, as long as others answer. */
-    static final long SILENT_NS = 3_000_000_000L;
+    /** Silence of one worker while others are heard. */
+    static final long SILENT_NS = 3_500_000_000L;
+    /** Silence of all workers when they run on the coordinator's machine. */
+    static final long ALL_LOCAL_SILENT_NS = 5_000_000_000L;
+    /** Silence of all workers otherwise. The coordinator may be the one that is cut off, and the workers have the newest state. */
+    static final long ALL_SILENT_NS = 10_000_000_000L;
+    /** Least time without progress for a device thread that uses no CPU, once the worker has completed a step. */
+    static final long BLOCKED_NS = 4_000_000_000L;
+    /** The same while it may be waiting for a disk: when it loads weights, and before its first step is complete. */
+    static final long READING_NS = 60_000_000_000L;
+    /** Least time without progress for a device thread that uses the CPU, as it does in a kernel call of unknown length. */
+    static final long BUSY_NS = 300_000_000_000L;
 
-    private final Map<Member, Long> heard = new TreeMap<>();
-    private long askedNs;
+    /** A worker counts as heard for this long after a message. */
+    private static final long RECENT_NS = 1_000_000_000L;
+    /** Allocating memory can pause a whole JVM, so each byte of training state adds this much to the silence limits. */
+    private static final long PAUSE_NS_PER_BYTE = 1;
 
-    /** A generation begins to form. */
-    void begin(List<Member> members, long nowNs) {
-        heard.clear();
-        members.forEach(member -> heard.put(member, nowNs));
-        askedNs = nowNs;
+    /** A worker that has to be replaced, and the reason. */
+    record Verdict(Member member, long sinceNs, String reason) {}
+
+    private static final class Worker {
+        private long silentNs;
+        /** The part of that silence in which another worker was heard. */
+        private long silentAloneNs;
+
+        private Progress last = Progress.NONE;
+        private long beatNs = -1;
+        private long stalledNs;
+        /** The part of that stall since the device thread last used the CPU. */
+        private long blockedNs;
+
+        private boolean completedStep;
     }
 
-    /** A member has said something. */
-    void heard(Member member, long nowNs) {
-        heard.replace(member, nowNs);
+    private final Map<Member, Worker> workers = new TreeMap<>();
+    private final StallLimit stalls = new StallLimit();
+    private final long pauseNs;
+
+    /** @param stateBytes size of weights and optimizer state */
+    Liveness(long stateBytes) {
+        this.pauseNs = stateBytes * PAUSE_NS_PER_BYTE;
     }
 
-    /** This process stood still for so long itself. */
-    void heldUp(long ns) {
-        heard.replaceAll((member, atNs) -> atNs + ns);
+    void add(Member member) {
+        workers.put(member, new Worker());
     }
 
-    /** Whom to ask now. */
-    List<Member> toAsk(long nowNs) {
-        if (nowNs - askedNs < ASK_NS) {
-            return List.of();
+    void remove(Member member) {
+        workers.remove(member);
+    }
+
+    /** Any message shows that its sender is alive. */
+    void heard(Member member) {
+        Worker worker = workers.get(member);
+        if (worker != null) {
+            worker.silentNs = 0;
+            worker.silentAloneNs = 0;
         }
-        askedNs = nowNs;
-        return silentFor(ASK_NS, nowNs);
     }
 
-    /** Who does not answer; nobody where none does, since it may be this process that is cut off. */
-    List<Member> silent(long nowNs) {
-        List<Member> silent = silentFor(SILENT_NS, nowNs);
-        return silent.size() == heard.size() ? List.of() : silent;
+    /** Takes in a heartbeat and returns the counters of the one before. */
+    Progress beat(Member member, Progress now, long nowNs) {
+        Worker worker = workers.get(member);
+        if (worker == null) {
+            return now;
+        }
+        Progress before = worker.last;
+        long elapsedNs = worker.beatNs < 0 ? 0 : Math.min(RECENT_NS, nowNs - worker.beatNs);
+        if (now.activity().onDevice() && before.activity().onDevice() && now.done() == before.done()) {
+            worker.stalledNs += elapsedNs;
+            worker.blockedNs = now.cpuNs() == before.cpuNs() ? worker.blockedNs + elapsedNs : 0;
+        } else {
+            stalls.measured(worker.stalledNs);
+            worker.stalledNs = 0;
+            worker.blockedNs = 0;
+        }
+        worker.last = now;
+        worker.beatNs = nowNs;
+        return before;
     }
 
-    private List<Member> silentFor(long ns, long nowNs) {
-        return heard.entrySet().stream()
-                .filter(member -> nowNs - member.getValue() >= ns)
-                .map(Map.Entry::getKey)
-                .toList();
+    /** A step needs every member, so all of them were alive when it was decided. */
+    void stepDecided(List<Member> members) {
+        stalls.completed();
+        for (Member member : members) {
+            heard(member);
+            workers.computeIfPresent(member, (same, worker) -> {
+                worker.completedStep = true;
+                return worker;
+            });
+        }
+    }
+
+    /** Time has passed in which the coordinator could have heard its workers. */
+    void elapsed(long ns) {
+        boolean anyHeard = workers.values().stream().anyMatch(worker -> worker.silentNs < RECENT_NS);
+        for (Worker worker : workers.values()) {
+            worker.silentNs += ns;
+            worker.silentAloneNs += anyHeard ? ns : 0;
+        }
+    }
+
+    /** The time after which a single silent worker is dead. */
+    long silenceLimitNs() {
+        return SILENT_NS + pauseNs;
+    }
+
+    boolean isSilent(Member member) {
+        return workers.get(member).silentNs >= silenceLimitNs();
+    }
+
+    boolean allHeard(Collection<Member> members) {
+        return members.stream().allMatch(member -> workers.get(member).silentNs < RECENT_NS);
+    }
+
+    /** What a worker reported last. */
+    Activity activity(Member member) {
+        Worker worker = workers.get(member);
+        return worker == null ? Activity.IDLE : worker.last.activity();
+    }
+
+    /**
+     * Those of these members that are dead or hung. The caller has to replace them.
+     *
+     * @param allLocal whether all of them run on the coordinator's machine
+     */
+    List<Verdict> verdicts(List<Member> members, boolean allLocal, long nowNs) {
+        long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_NS : ALL_SILENT_NS) + pauseNs;
+        List<Verdict> verdicts = new ArrayList<>();
+        boolean anyHung = false;
+        for (Member member : members) {
+            Worker worker = workers.get(member);
+            if (worker.silentAloneNs >= silenceLimitNs() || worker.silentNs >= allSilentNs) {
+                verdicts.add(new Verdict(
+                        member, nowNs - worker.silentNs, "no heartbeat for " + seconds(worker.silentNs) + " s"));
+            } else if (isHung(worker)) {
+                anyHung = true;
+                String reason = "no progress for " + seconds(worker.stalledNs) + " s while "
+                        + worker.last.activity().text();
+                verdicts.add(new Verdict(member, nowNs - worker.stalledNs, reason));
+            }
+        }
+        if (anyHung) {
+            stalls.exceeded();
+        }
+        return verdicts;
+    }
+
+    private boolean isHung(Worker worker) {
+        boolean reads = !worker.completedStep || worker.last.activity() == Activity.LOADING;
+        return worker.stalledNs >= stalls.limitNs(BUSY_NS)
+                || worker.blockedNs >= stalls.limitNs(reads ? READING_NS : BLOCKED_NS);
+    }
+
+    static long seconds(long ns) {
+        return Math.round(ns / 1e9);
     }
 }

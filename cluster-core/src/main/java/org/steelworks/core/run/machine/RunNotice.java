@@ -35,6 +35,9 @@ public record RunNotice(Type type, long generation, String worker, long step, St
         DATA_MIXED,
         CHAPTER,
         FEED,
+        WORKING,
+        REPEATING,
+        VALIDATED,
         ENDED,
         FAILED;
 

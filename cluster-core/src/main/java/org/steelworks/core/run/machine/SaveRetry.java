@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+import java.util.Collections;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -65,9 +67,23 @@ final class SaveRetry {
         dueNs = atEnd && ofStep < step ? nowNs : -1;
     }
 
+    /** A save was given up, and nobody depends on it. */
+    void abandoned(long ofStep) {
+        underWay.remove(ofStep);
+    }
+
+    Set<Long> underWay() {
+        return Collections.unmodifiableSet(underWay);
+    }
+
+    /** Whether a save has failed and has not been made up for. */
+    boolean hasFailed() {
+        return failures > 0 || dueNs >= 0;
+    }
+
     /** Whether the next generation has to save what it starts from. */
     boolean owed() {
-        return failures > 0 || dueNs >= 0 || !underWay.isEmpty();
+        return hasFailed() || !underWay.isEmpty();
     }
 
     boolean due(long nowNs) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.digest.Digest128;
@@ -16,8 +17,12 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
@@ -31,6 +36,8 @@ class CoordinatorMachineTest {
         private final List<String> said = new ArrayList<>();
         private GenerationPlan journalled;
         private DataPlace placed;
+        private final List<RunNotice> events = new ArrayList<>();
+        private boolean local;
 
         @Override
         public void stop(Member member, long number) {
@@ -72,7 +79,32 @@ class CoordinatorMachineTest {
         public void record(List<StableStep> steps) {}
 
         @Override
-        public void event(RunNotice notice) {}
+        public void event(RunNotice notice) {
+            events.add(notice);
+        }
+
+        @Override
+        public void save(Member member, long generation, long step) {
+            said.add("save " + step);
+        }
+
+        @Override
+        public boolean isLocal(Member member) {
+            return local;
+        }
+
+        @Override
+        public void recordValidation(long step, double loss) {
+            said.add("validation of " + step + ": " + loss);
+        }
+
+        @Override
+        public void part(WorkerProtocol.PartReport part, boolean timed) {
+            said.add("part of " + part.step() + (timed ? ", timed" : ""));
+        }
+
+        @Override
+        public void abandonSave(long step) {}
 
         @Override
         public void ended(long step, boolean completed) {
@@ -101,6 +133,7 @@ class CoordinatorMachineTest {
                 10,
                 false,
                 step -> false,
+                3600 * SECOND,
                 parts -> new Digest128(1, 1));
     }
 
@@ -116,10 +149,57 @@ class CoordinatorMachineTest {
         form();
     }
 
-    private void form() {
+    private void plan() {
         members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
         machine.onBaseFound(Base.initial(), "the beginning", nowNs);
         machine.onJournaled(effects.journalled.generation().number(), nowNs);
+    }
+
+    private Progress idle(Member member) {
+        return Progress.NONE;
+    }
+
+    private Progress busy(Activity activity) {
+        return new Progress(activity, nowNs, nowNs, 0);
+    }
+
+    /**
+     * Time passes until the phase changes.
+     *
+     * @param beats what each member's heartbeats say; null for none
+     * @return the seconds that have passed
+     */
+    private double pass(double seconds, Function<Member, Progress> beats) {
+        Phase phase = machine.phase();
+        long fromNs = nowNs;
+        machine.onTick(nowNs);
+        while (machine.phase() == phase && nowNs - fromNs < seconds * SECOND) {
+            nowNs += SECOND / 4;
+            for (Member member : members) {
+                Progress progress = beats.apply(member);
+                if (progress != null) {
+                    machine.onNotice(
+                            member, new StepNotice.Heartbeat(machine.number(), progress, -1, List.of()), nowNs);
+                }
+            }
+            machine.onTick(nowNs);
+        }
+        return (nowNs - fromNs) / 1e9;
+    }
+
+    private void decide(long step) {
+        machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), step, List.of()), nowNs);
+    }
+
+    private List<String> reasons(RunNotice.Type type) {
+        return effects.events.stream()
+                .filter(event -> event.type() == type)
+                .map(RunNotice::reason)
+                .toList();
+    }
+
+    private void form() {
+        plan();
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(machine.number()), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
     }
@@ -162,92 +242,41 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldStopAgainRatherThanExpelWhenAMemberIsNotReadyInTime() {
-        run(member(0, 1), member(1, 1));
-        machine.onExited(members.get(1), "killed", nowNs);
-        members.set(1, member(1, 2));
-        machine.onRegistered(members.get(1), 0, nowNs);
-        members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
-        machine.onBaseFound(Base.initial(), "the beginning", nowNs);
-        machine.onJournaled(effects.journalled.generation().number(), nowNs);
-        assertThat(machine.phase()).isEqualTo(Phase.FORMING);
+    void shouldWaitForAGenerationToFormAsLongAsAMemberLoadsOrReceives() {
+        members.addAll(List.of(member(0, 1), member(1, 1)));
+        members.forEach(member -> machine.onRegistered(member, 0, nowNs));
+        plan();
 
-        for (int i = 0; i < 110; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
+        assertThat(pass(1800, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : idle(member)))
+                .isEqualTo(1800);
+        assertThat(pass(1800, member -> Progress.NONE.plusReceived(nowNs))).isEqualTo(1800);
 
+        assertThat(pass(60, this::idle)).isBetween(10.0, 10.5);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
         assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
     }
 
     @Test
-    void shouldLeaveOutWhoHangsWhileOthersBecomeReady() {
-        machine = new CoordinatorMachine(settings(3), effects, 0, 0);
-        members.addAll(List.of(member(0, 1), member(1, 1), member(2, 1)));
+    void shouldLeaveOutWhoFallsSilentWhileOthersBecomeReady() {
+        members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
-        machine.onBaseFound(Base.initial(), "the beginning", nowNs);
-        machine.onJournaled(effects.journalled.generation().number(), nowNs);
-        machine.onNotice(members.get(1), new StepNotice.Ready(machine.number()), nowNs);
-        effects.said.clear();
+        plan();
 
-        double seconds = 0;
-        for (; machine.phase() == Phase.FORMING; seconds += 0.1) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-            // one is ready and hangs, one copies state for long, one is gone
-            if (effects.said.remove("stop 0")) {
-                machine.onStopReport(members.get(0), machine.number() - 1, StopReport.empty(), nowNs);
-            }
-        }
-
-        assertThat(seconds).isBetween(2.9, 3.2);
-        assertThat(effects.said).contains("expel 1", "expel 2").doesNotContain("expel 0");
-    }
-
-    @Test
-    void shouldAskWhoIsThereUntilTheFirstStepIsDecided() {
-        run(member(0, 1), member(1, 1));
-        for (int i = 0; i < 25; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
-        machine.onStopReport(members.get(0), machine.number() - 1, StopReport.empty(), nowNs);
-        for (int i = 0; i < 6; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
+        assertThat(pass(60, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : null))
+                .isBetween(3.5, 3.75);
         assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
-        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-
-        members.remove(1);
-        form();
-        machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
-        effects.said.clear();
-        for (int i = 0; i < 50; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
-        assertThat(effects.said).as("steps say enough").isEmpty();
     }
 
     @Test
-    void shouldWaitLongerWhereNobodyIsReadyInTime() {
+    void shouldWaitLongerWhereNobodyIsReadyInTimeAndReportTheFifthGeneration() {
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
 
         List<Long> waits = new ArrayList<>();
-        while (waits.size() < 5) {
-            members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
-            machine.onBaseFound(Base.initial(), "the beginning", nowNs);
-            machine.onJournaled(effects.journalled.generation().number(), nowNs);
-            long from = nowNs;
-            while (machine.phase() == Phase.FORMING) {
-                nowNs += SECOND / 10;
-                machine.onTick(nowNs);
-            }
-            waits.add((nowNs - from) / SECOND);
+        while (waits.size() < 6) {
+            assertThat(reasons(RunNotice.Type.REPEATING)).isEmpty();
+            plan();
+            waits.add((long) pass(1000, this::idle));
             if (machine.phase() == Phase.WAITING) {
                 // their processes were started anew
                 members.replaceAll(member -> member(member.worker().slot(), member.incarnation() + 1));
@@ -255,19 +284,18 @@ class CoordinatorMachineTest {
             }
         }
 
-        assertThat(waits).containsExactly(10L, 20L, 40L, 80L, 160L);
+        assertThat(waits).containsExactly(10L, 20L, 40L, 80L, 160L, 320L);
+        assertThat(reasons(RunNotice.Type.REPEATING))
+                .containsExactly(
+                        "5 generations were formed without a new step, each for the same cause: not ready in time: [n/w0, n/w1]");
     }
 
     @Test
     @Faults({18, 28})
     void shouldLeaveOutWhoDoesNotAnswerStopButNotWhenItWasItselfHeldUp() {
         run(member(0, 1), member(1, 1));
-        machine.onTick(nowNs);
         machine.onNotice(members.get(0), new StepNotice.Overdue(machine.number(), 1, List.of(1)), nowNs);
-        for (int i = 0; i < 4; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
+        pass(1, this::idle);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
         nowNs += 60 * SECOND;
@@ -275,10 +303,7 @@ class CoordinatorMachineTest {
         assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
 
         machine.onStopReport(members.get(0), machine.number(), StopReport.empty(), nowNs);
-        for (int i = 0; i < 11; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
+        assertThat(pass(60, this::idle)).isBetween(3.5, 3.75);
         assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
     }
 
@@ -286,26 +311,94 @@ class CoordinatorMachineTest {
     @Faults(18)
     void shouldFindOutWhenAllWorkersHang() {
         run(member(0, 1), member(1, 1));
-        machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
-        for (int i = 0; i < 150; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-            if (i % 10 == 0) {
-                machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
-            }
-        }
-        assertThat(machine.phase()).as("one of them is heard").isEqualTo(Phase.RUNNING);
 
-        for (int i = 0; i < 100; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
-        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        for (int i = 0; i < 11; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-        }
+        assertThat(pass(60, member -> null)).isBetween(10.0, 10.25);
         assertThat(effects.said).contains("expel 0", "expel 1");
+    }
+
+    @Test
+    @Faults(18)
+    void shouldFindASilentWorkerOfItsOwnMachineSooner() {
+        effects.local = true;
+        machine = new CoordinatorMachine(settings(1), effects, 0, 0);
+        run(member(0, 1));
+
+        assertThat(pass(60, member -> null)).isBetween(5.0, 5.25);
+        assertThat(reasons(RunNotice.Type.EXPELLED)).containsExactly("no heartbeat for 5 s");
+    }
+
+    @Test
+    @Faults(18)
+    void shouldScaleTheTimeUntilADeviceIsHungWithItsLongestKernelCall() {
+        run(member(0, 1), member(1, 1));
+        // calls of 60 s, in which only the CPU time advances
+        pass(600, member -> new Progress(Activity.COMPUTING, nowNs / (60 * SECOND), nowNs, 0));
+        decide(1);
+        assertThat(reasons(RunNotice.Type.WORKING))
+                .first()
+                .isEqualTo("no new step for 30 s; the workers are computing gradients");
+
+        Progress blocked = busy(Activity.VALIDATING);
+        assertThat(pass(1000, member -> member.equals(members.get(1)) ? blocked : idle(member)))
+                .isBetween(3 * 60.0, 4 * 60.0);
+        assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
+        assertThat(reasons(RunNotice.Type.EXPELLED))
+                .singleElement()
+                .asString()
+                .matches("no progress for \\d+ s while validating");
+    }
+
+    @Test
+    void shouldGiveAKernelCallThatWasTakenForHungTwiceTheTime() {
+        run(member(0, 1), member(1, 1));
+        Function<Member, Progress> endless = member -> new Progress(Activity.COMPUTING, 1, nowNs, 0);
+        assertThat(pass(1000, member -> member.equals(members.get(1)) ? endless.apply(member) : idle(member)))
+                .isBetween(300.0, 301.0);
+
+        members.remove(1);
+        form();
+        assertThat(pass(1000, endless)).isBetween(600.0, 601.0);
+    }
+
+    @Test
+    void shouldCountArrivingBytesAsWorkUntilTheExchangeWasMeasured() {
+        run(member(0, 1), member(1, 1));
+        Function<Member, Progress> receiving = member -> Progress.NONE.plusReceived(nowNs);
+        for (int step = 1; step <= 6; step++) {
+            assertThat(pass(100, receiving)).isEqualTo(100);
+            decide(step);
+        }
+
+        assertThat(pass(1000, receiving))
+                .as("a link that has become much slower")
+                .isBetween(300.0, 400.0);
+        assertThat(reasons(RunNotice.Type.STOPPING)).last().isEqualTo("step 7 did not end in time");
+    }
+
+    @Test
+    void shouldNameAStepToSaveAndAnotherIfAMemberHeardOfItTooLate() {
+        run(member(0, 1), member(1, 1));
+        decide(7);
+        pass(3599, member -> busy(Activity.COMPUTING));
+        assertThat(effects.said).noneMatch(said -> said.startsWith("save"));
+        pass(2, member -> busy(Activity.COMPUTING));
+        assertThat(effects.said).contains("save 8");
+
+        decide(9);
+        List<StableStep> steps = LongStream.rangeClosed(1, 8)
+                .mapToObj(step -> StableStep.unmeasured(decision(step)))
+                .toList();
+        machine.onNotice(members.get(0), new StepNotice.Stable(1, 9, steps), nowNs);
+        machine.onNotice(members.get(0), new StepNotice.Heartbeat(1, Progress.NONE, 8, List.of()), nowNs);
+        pass(1, member -> busy(Activity.COMPUTING));
+        long named = Long.parseLong(effects.said.get(effects.said.size() - 1).substring("save ".length()));
+        assertThat(named).isGreaterThan(10);
+
+        machine.onPart(
+                new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, named, named, "f", 1, List.of()), nowNs);
+        assertThat(effects.said).contains("part of " + named + ", timed");
+        assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
+        assertThat(machine.number()).isOne();
     }
 
     @Test
@@ -606,12 +699,5 @@ class CoordinatorMachineTest {
                 .startsWith("failed: no blocks can be fed; besides, the checkpoint of step 7 could not be written:"
                         + " No space left on device");
         assertThat(nowNs).isLessThan(100 * SECOND);
-    }
-
-    @Test
-    void membersGetTimeToCopyAnyState() {
-        assertThat(Patience.formingNs(0)).isEqualTo(10_000_000_000L);
-        assertThat(Patience.formingNs(13_400_000_000L)).isEqualTo(144_000_000_000L);
-        assertThat(Patience.formingNs(1L << 42)).isGreaterThan(Patience.formingNs(1L << 41));
     }
 }

@@ -1,0 +1,2 @@
+/** Progress of long operations: what a worker is doing, and when an operation that makes no progress counts as hung. */
+package org.steelworks.core.progress;

@@ -1,0 +1,191 @@
+package org.steelworks.core.run.machine;
+
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.run.machine.RunNotice.Type;
+
+/** The coordinator's decisions about checkpoints: which are due, which continue in a new generation, and which are tried again. */
+final class RunSaves {
+    /**
+     * What a new generation does about checkpoints.
+     *
+     * @param snapshotBase whether it saves the state that it starts from
+     * @param since the oldest generation whose parts still count
+     */
+    record Start(boolean snapshotBase, long since) {}
+
+    private final RunPlanSettings settings;
+    private final CoordinatorPort port;
+    private final RunHistory history;
+    private final SaveRetry retry = new SaveRetry();
+    private final SaveParts parts = new SaveParts();
+    private final SaveTimer timer;
+    private GenerationPlan plan;
+    /** Writers and {@link Start#since} of the generation that this coordinator formed last. */
+    private List<Member> formedWriters = List.of();
+
+    private long formedSince;
+    private int failures;
+
+    RunSaves(RunPlanSettings settings, CoordinatorPort port, RunHistory history) {
+        this.settings = settings;
+        this.port = port;
+        this.history = history;
+        this.timer = new SaveTimer(settings.saveEveryNs());
+    }
+
+    /**
+     * Plans a generation's saves. Saves under way continue if the same members write the same buckets.
+     *
+     * @param has for each member, the buckets that it has at the base
+     */
+    Start plan(Generation generation, Base base, List<BitSet> has, long lastStep) {
+        boolean fromMembers = base.source() == Base.Source.MEMBERS;
+        List<Member> writers = SaveParts.writersOf(generation);
+        boolean continues =
+                fromMembers && writers.equals(formedWriters) && parts.canContinueAt(base.step()) && !retry.hasFailed();
+        for (int bucket = 0; bucket < generation.buckets(); bucket++) {
+            continues &= has.get(generation.primary(bucket)).get(bucket);
+        }
+        boolean owed = continues ? retry.underWay().contains(base.step()) : retry.owed();
+        boolean due = base.step() == lastStep || owed || settings.snapshotDue().test(base.step());
+        boolean snapshotBase = fromMembers && base.step() > 0 && base.step() > history.published() && due;
+        if (!continues) {
+            retry.generation(snapshotBase ? base.step() : -1);
+            formedWriters = writers;
+            formedSince = generation.number();
+        } else if (snapshotBase) {
+            retry.begun(base.step());
+        }
+        return new Start(snapshotBase, formedSince);
+    }
+
+    /** A plan is in force. */
+    void enter(GenerationPlan inForce) {
+        plan = inForce;
+        parts.generation(inForce, history.published());
+        timer.generation();
+    }
+
+    /** A step was handed to the ledger. */
+    void recorded(long step) {
+        if ((settings.snapshotDue().test(step) || step == timer.named()) && !parts.isClosed(step)) {
+            retry.begun(step);
+        }
+    }
+
+    void stepsDecided(long count) {
+        timer.stepsDecided(count);
+    }
+
+    /** Names the step of a timed checkpoint when one is due. Returns the step that members have to be told, or -1. */
+    long timedStep(long decided, long nowNs) {
+        timer.tick(nowNs);
+        if (timer.named() < 0 && timer.isDue(nowNs) && !retry.owed()) {
+            timer.name(decided);
+        }
+        return timer.named() > decided && timer.named() < plan.lastStep() ? timer.named() : -1;
+    }
+
+    void onPart(WorkerProtocol.PartReport part, long nowNs) {
+        parts.add(part);
+        long overflow = parts.overflow();
+        if (overflow >= 0) {
+            onFailed(
+                    overflow,
+                    "earlier checkpoints are still being published: the disk is slower than the schedule",
+                    nowNs);
+        }
+        handOver(nowNs);
+    }
+
+    private void handOver(long nowNs) {
+        parts.handOver().forEach(part -> port.part(part, isTimed(part.step(), nowNs)));
+    }
+
+    /** A save at the start of a generation counts as timed when it takes the place of one. */
+    private boolean isTimed(long step, long nowNs) {
+        return !isScheduled(step) && (step != plan.base().step() || timer.isDue(nowNs));
+    }
+
+    private boolean isScheduled(long step) {
+        return settings.snapshotDue().test(step) || step == plan.lastStep();
+    }
+
+    /** A member has reported all that it will ever report for steps up to {@code savedThrough}. */
+    void onSavedThrough(Member member, long savedThrough, long nowNs) {
+        Set<Long> expected = new HashSet<>(retry.underWay());
+        expected.add(plan.lastStep());
+        for (long step : parts.lost(member, expected, savedThrough)) {
+            if (expected.contains(step) && (step != timer.named() || isScheduled(step))) {
+                onFailed(step, "the report of the part that " + member.worker() + " writes did not arrive", nowNs);
+            } else {
+                // the member heard of a timed checkpoint too late, or reported its part to an earlier coordinator
+                retry.abandoned(step);
+                close(step, nowNs);
+            }
+        }
+    }
+
+    void onFailed(long step, String why, long nowNs) {
+        port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, why));
+        failures++;
+        retry.failed(step, why, plan != null && step >= plan.lastStep(), nowNs);
+        close(step, nowNs);
+    }
+
+    private void close(long step, long nowNs) {
+        port.abandonSave(step);
+        parts.giveUp(step);
+        timer.missed(step);
+        handOver(nowNs);
+    }
+
+    /** The files are done with a checkpoint and can take the next one. */
+    void onStored(long step, long nowNs) {
+        if (parts.isOpen(step)) {
+            // a newer generation may have started to save the same step again
+            port.abandonSave(step);
+        }
+        parts.published(step);
+        handOver(nowNs);
+    }
+
+    void onPublished(long step, long nowNs) {
+        onStored(step, nowNs);
+        history.onPublished(step);
+        retry.published(step, nowNs);
+        timer.published(step, nowNs);
+        port.event(RunNotice.of(Type.CHECKPOINT, generation(), "", step, "checkpoint published"));
+    }
+
+    private long generation() {
+        return plan == null ? 0 : plan.generation().number();
+    }
+
+    /** Whether a failed save has to be tried again now, by a new generation. */
+    boolean isRetryDue(long nowNs) {
+        return retry.due(nowNs);
+    }
+
+    boolean isPublishing() {
+        return parts.isPublishing();
+    }
+
+    /** Saves that have failed under this coordinator. */
+    int failures() {
+        return failures;
+    }
+
+    /** For people, why there is no checkpoint; empty if the newest save did not fail. */
+    String trouble() {
+        return retry.trouble();
+    }
+}

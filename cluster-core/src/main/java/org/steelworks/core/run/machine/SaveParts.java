@@ -1,0 +1,131 @@
+package org.steelworks.core.run.machine;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.protocol.WorkerProtocol;
+
+/**
+ * The parts of checkpoints that members have reported. The run's files publish one checkpoint at a time, so parts of later steps
+ * wait here. Nothing here has a time limit: a member's heartbeat says when a part that was not reported will never come.
+ */
+final class SaveParts {
+    /** Checkpoints that may wait for an earlier one to be published. */
+    static final int MAX_WAITING = 8;
+
+    private final TreeMap<Long, Map<Member, WorkerProtocol.PartReport>> reported = new TreeMap<>();
+    private final TreeSet<Long> givenUp = new TreeSet<>();
+    private final Set<Member> handedOver = new HashSet<>();
+    private Set<Member> writers = Set.of();
+    private long since = Long.MAX_VALUE;
+    private long published;
+    /** The step whose parts go to the files, or -1. */
+    private long open = -1;
+
+    /** For each bucket, the member that writes it. */
+    static List<Member> writersOf(Generation generation) {
+        List<Member> writers = new ArrayList<>();
+        for (int bucket = 0; bucket < generation.buckets(); bucket++) {
+            writers.add(generation.members().get(generation.primary(bucket)));
+        }
+        return writers;
+    }
+
+    /**
+     * A generation is in force. Parts are dropped unless the generation continues the saves of the one before.
+     *
+     * @param newest step of the newest published checkpoint
+     */
+    void generation(GenerationPlan plan, long newest) {
+        if (plan.savesSince() != since) {
+            since = plan.savesSince();
+            writers = Set.copyOf(writersOf(plan.generation()));
+            reported.clear();
+            givenUp.clear();
+            open = -1;
+            // after a return to an older checkpoint, the newer one is damaged and is written again
+            published = Math.min(newest, plan.base().step());
+        }
+    }
+
+    /** Whether the saves under way can be completed in a generation that starts after {@code base}. */
+    boolean canContinueAt(long base) {
+        return givenUp.isEmpty() && reported.higherKey(base) == null;
+    }
+
+    void add(WorkerProtocol.PartReport part) {
+        if (part.generation() >= since && part.step() > published && !givenUp.contains(part.step())) {
+            reported.computeIfAbsent(part.step(), step -> new HashMap<>()).put(part.member(), part);
+        }
+    }
+
+    /** Parts that the files can take now. Each is returned once. */
+    List<WorkerProtocol.PartReport> handOver() {
+        if (open < 0 && !reported.isEmpty()) {
+            open = reported.firstKey();
+            handedOver.clear();
+        }
+        return reported.getOrDefault(open, Map.of()).values().stream()
+                .filter(part -> handedOver.add(part.member()))
+                .toList();
+    }
+
+    /** The oldest waiting step if too many wait, otherwise -1. */
+    long overflow() {
+        Long waiting = reported.higherKey(open);
+        return reported.size() > MAX_WAITING + 1 && waiting != null ? waiting : -1;
+    }
+
+    /**
+     * Steps whose checkpoint cannot be completed because a member's part will never be reported.
+     *
+     * @param expected steps that are being saved, although perhaps no part of them was reported
+     * @param savedThrough last step for which the member has nothing left to report
+     */
+    List<Long> lost(Member member, Set<Long> expected, long savedThrough) {
+        if (!writers.contains(member)) {
+            return List.of();
+        }
+        TreeSet<Long> steps = new TreeSet<>(expected);
+        steps.addAll(reported.keySet());
+        return steps.headSet(savedThrough, true).stream()
+                .filter(step -> step > published && !givenUp.contains(step))
+                .filter(step -> !reported.getOrDefault(step, Map.of()).containsKey(member))
+                .toList();
+    }
+
+    /** Whether the files have all parts of a checkpoint and are publishing it. */
+    boolean isPublishing() {
+        return open >= 0 && handedOver.containsAll(writers);
+    }
+
+    boolean isOpen(long step) {
+        return open == step;
+    }
+
+    /** Whether no part of this step will be taken any more. */
+    boolean isClosed(long step) {
+        return step <= published || givenUp.contains(step);
+    }
+
+    void giveUp(long step) {
+        givenUp.add(step);
+        reported.remove(step);
+        open = open == step ? -1 : open;
+    }
+
+    void published(long step) {
+        published = Math.max(published, step);
+        reported.headMap(step, true).clear();
+        givenUp.headSet(step, true).clear();
+        open = open <= step ? -1 : open;
+    }
+}

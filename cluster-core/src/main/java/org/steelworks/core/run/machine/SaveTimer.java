@@ -1,0 +1,78 @@
+package org.steelworks.core.run.machine;
+
+/**
+ * Names the step of a timed checkpoint ({@code checkpoint.every_minutes}). Every member has to learn of that step before it
+ * decides it, so the step lies a few seconds ahead. If a member learns of it too late, the next attempt looks twice as far ahead.
+ */
+final class SaveTimer {
+    /** The named step is at least this far ahead, at the recent rate of steps. */
+    private static final long LEAD_NS = 1_000_000_000L;
+
+    private static final int MAX_DOUBLINGS = 6;
+
+    private final long everyNs;
+    private long savedNs = -1;
+    private long markNs;
+    private long stepsSinceMark;
+    private long stepsBeforeMark;
+    private int misses;
+    private long named = -1;
+
+    /** @param everyNs time between checkpoints, 0 for no timed ones */
+    SaveTimer(long everyNs) {
+        this.everyNs = everyNs;
+    }
+
+    /** Call while the run trains. The first call starts the timer. */
+    void tick(long nowNs) {
+        if (savedNs < 0) {
+            savedNs = nowNs;
+            markNs = nowNs;
+        }
+        if (nowNs - markNs >= LEAD_NS) {
+            markNs = nowNs;
+            stepsBeforeMark = stepsSinceMark;
+            stepsSinceMark = 0;
+        }
+    }
+
+    void stepsDecided(long count) {
+        stepsSinceMark += count;
+    }
+
+    boolean isDue(long nowNs) {
+        return everyNs > 0 && savedNs >= 0 && nowNs - savedNs >= everyNs;
+    }
+
+    /** Chooses the step to save. */
+    void name(long decided) {
+        named = decided + ((1 + stepsBeforeMark + stepsSinceMark) << misses);
+    }
+
+    /** The step that members are told to save, or -1. */
+    long named() {
+        return named;
+    }
+
+    /** Members forget the named step when they enter a generation. */
+    void generation() {
+        named = -1;
+    }
+
+    /** The checkpoint of a step was given up. If that was the named step, another one is named. */
+    void missed(long step) {
+        if (step == named) {
+            named = -1;
+            misses = Math.min(MAX_DOUBLINGS, misses + 1);
+        }
+    }
+
+    /** A checkpoint of any kind restarts the timer. */
+    void published(long step, long nowNs) {
+        savedNs = nowNs;
+        if (step >= named) {
+            named = -1;
+            misses = 0;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package org.steelworks.core.step;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
+
+/** A device thread on virtual time. A running operation advances the progress counter, and a hung one does not. */
+final class SimDevice {
+    /** The counter advances once in this time, as with kernel calls that are longer than the time between heartbeats. */
+    private static final long KERNEL_NS = 700_000_000L;
+
+    private record Task(Activity activity, long durationNs, Runnable then) {}
+
+    private final SimWorld world;
+    private final Deque<Task> queue = new ArrayDeque<>();
+    private Task running;
+    private long runs;
+    private long startNs;
+    private long done;
+    private long hungNs = -1;
+    private boolean spins;
+
+    SimDevice(SimWorld world) {
+        this.world = world;
+    }
+
+    void submit(Activity activity, long durationNs, Runnable then) {
+        queue.add(new Task(activity, durationNs, then));
+        if (running == null) {
+            next();
+        }
+    }
+
+    private void next() {
+        running = queue.poll();
+        if (running != null) {
+            done++;
+            startNs = world.now();
+            endIn(running.durationNs);
+        }
+    }
+
+    private void endIn(long ns) {
+        long run = ++runs;
+        world.in(ns, () -> {
+            if (run == runs && hungNs < 0) {
+                Task ended = running;
+                done += (world.now() - startNs) / KERNEL_NS;
+                next();
+                ended.then.run();
+            }
+        });
+    }
+
+    /** Gradient and validation passes end after their present kernel call. Their results are not wanted any more. */
+    void cancel() {
+        queue.removeIf(SimDevice::isCancellable);
+        if (running != null && isCancellable(running)) {
+            endIn(Math.min(KERNEL_NS, Math.max(0, startNs + running.durationNs - world.now())));
+        }
+    }
+
+    private static boolean isCancellable(Task task) {
+        return task.activity == Activity.COMPUTING || task.activity == Activity.VALIDATING;
+    }
+
+    void hang(boolean spinning) {
+        if (hungNs < 0) {
+            hungNs = world.now();
+            spins = spinning;
+        }
+    }
+
+    Progress progress(long received) {
+        if (running == null) {
+            return new Progress(Activity.IDLE, done, done, received);
+        }
+        long untilNs = hungNs < 0 ? world.now() : Math.max(startNs, hungNs);
+        long calls = done + (untilNs - startNs) / KERNEL_NS;
+        return new Progress(running.activity, calls, spins ? world.now() : untilNs, received);
+    }
+}

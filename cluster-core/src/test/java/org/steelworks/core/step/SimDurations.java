@@ -1,0 +1,49 @@
+package org.steelworks.core.step;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/** How long each kind of device and disk operation takes in one schedule. Durations are drawn on a logarithmic scale. */
+final class SimDurations {
+    enum Operation {
+        COMPUTE,
+        VALIDATE,
+        REDUCE,
+        APPLY,
+        DIGEST,
+        LOAD,
+        COPY,
+        SNAPSHOT,
+        PUBLISH,
+        RECORD,
+        FIND_BASE
+    }
+
+    private static final long MS = 1_000_000L;
+    private static final long SHORT_MS = 20;
+    private static final long LONGEST_MS = 30 * 60_000;
+    /** About what a step takes when all operations are short. */
+    private static final long SHORT_STEP_NS = 200 * MS;
+
+    private final Map<Operation, Long> durations = new EnumMap<>(Operation.class);
+    private final boolean slow;
+
+    /** @param slow whether durations range from 1 ms to 30 minutes, not only to 20 ms */
+    SimDurations(long seed, boolean slow) {
+        this.slow = slow;
+        SplittableRandom random = new SplittableRandom(~seed);
+        for (Operation operation : Operation.values()) {
+            durations.put(operation, (long) (Math.pow(slow ? LONGEST_MS : SHORT_MS, random.nextDouble()) * MS));
+        }
+    }
+
+    long of(Operation operation) {
+        return durations.get(operation);
+    }
+
+    /** The factor by which faults are spread out, so that they fall into all operations. */
+    long stretch() {
+        return slow ? 1 + durations.values().stream().mapToLong(ns -> ns).sum() / SHORT_STEP_NS : 1;
+    }
+}

@@ -1,0 +1,36 @@
+package org.steelworks.gpu.kernel;
+
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The progress counter of a device thread. That thread advances it, and any thread may read it. */
+public final class DeviceProgress {
+    private static final ThreadLocal<DeviceProgress> CURRENT = new ThreadLocal<>();
+
+    private final AtomicLong done = new AtomicLong();
+    private volatile long threadId;
+
+    /** Called once, by the device thread. */
+    void attach() {
+        threadId = Thread.currentThread().getId();
+        CURRENT.set(this);
+    }
+
+    /** Counts a unit of work, such as a kernel call. Does nothing on other threads than a device thread. */
+    public static void advance() {
+        DeviceProgress progress = CURRENT.get();
+        if (progress != null) {
+            progress.done.incrementAndGet();
+        }
+    }
+
+    /** Units of work so far. */
+    public long done() {
+        return done.get();
+    }
+
+    /** CPU time of the device thread so far. */
+    public long cpuNs() {
+        return ManagementFactory.getThreadMXBean().getThreadCpuTime(threadId);
+    }
+}

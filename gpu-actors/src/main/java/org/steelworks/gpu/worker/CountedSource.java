@@ -1,0 +1,23 @@
+package org.steelworks.gpu.worker;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.generation.Base;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.gpu.state.StateSource;
+
+/** Counts each bucket that is read as progress of the device thread. The reference model is read within a single operation. */
+record CountedSource(StateSource source) implements StateSource {
+    @Override
+    public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
+            throws IOException {
+        source.read(base, bucket, weights, moment, square);
+        DeviceProgress.advance();
+    }
+
+    @Override
+    public String beginning() throws IOException {
+        return source.beginning();
+    }
+}

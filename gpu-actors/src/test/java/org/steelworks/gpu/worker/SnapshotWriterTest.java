@@ -1,0 +1,100 @@
+package org.steelworks.gpu.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.state.RunMemory;
+import org.steelworks.gpu.state.SnapshotPins;
+import org.steelworks.gpu.state.SnapshotSink;
+
+/** The test is the agent thread and its clock. The disk writes a bucket whenever the test lets it. */
+class SnapshotWriterTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
+    private final List<Bucket> buckets = memory.buckets().buckets();
+    private final Semaphore mayWrite = new Semaphore(0);
+    private final Semaphore wrote = new Semaphore(0);
+    private final LinkedBlockingQueue<Runnable> agent = new LinkedBlockingQueue<>();
+    private final List<WorkerProtocol.PartReport> reports = new ArrayList<>();
+    private final SnapshotWriter writer = new SnapshotWriter(
+            new SnapshotPins(memory, 0.01),
+            (step, all, lender) -> {
+                for (Bucket bucket : all) {
+                    mayWrite.acquireUninterruptibly();
+                    lender.lend(bucket, (weights, moment, square) -> {});
+                    wrote.release();
+                }
+                return new SnapshotSink.Part("part", 0, List.of());
+            },
+            agent::add);
+    private long nowNs;
+
+    @AfterEach
+    void close() {
+        mayWrite.release(buckets.size());
+        writer.close();
+    }
+
+    private void begin(long step) {
+        Member member = new Member(new WorkerId("node", 0), 1);
+        writer.begin(new SnapshotWriter.Snapshot(new RunId("run"), member, 1, step, step, buckets), reports::add);
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            nowNs += SECOND;
+            writer.tick(nowNs);
+        }
+    }
+
+    private void runAgentTask() throws InterruptedException {
+        agent.poll(20, TimeUnit.SECONDS).run();
+    }
+
+    @Test
+    void aWriteMayTakeAnyTimeWhileBucketsReachTheDisk() throws Exception {
+        begin(1);
+        int seconds = 20;
+        for (int bucket = 0; bucket < buckets.size(); bucket++) {
+            pass(seconds);
+            seconds *= 2;
+            mayWrite.release();
+            assertThat(wrote.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+        }
+        runAgentTask();
+
+        assertThat(nowNs).isGreaterThan(10 * SnapshotWriter.STALL_NS);
+        assertThat(reports).singleElement().isInstanceOf(WorkerProtocol.Saved.class);
+    }
+
+    @Test
+    @Faults(49)
+    void aStalledWriteFailsOnceAndTheNextOneWaitsForNothing() throws Exception {
+        begin(1);
+        pass(30);
+        begin(2);
+        runAgentTask();
+        mayWrite.release();
+        runAgentTask();
+
+        assertThat(reports)
+                .map(report -> report.step() + ": " + ((WorkerProtocol.SaveFailed) report).reason())
+                .containsExactly(
+                        "1: the disk has written nothing for 30 s", "2: the disk has not completed an earlier write");
+    }
+}

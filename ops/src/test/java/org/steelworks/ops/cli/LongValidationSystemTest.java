@@ -1,0 +1,135 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/** A validation that takes far longer than a step and than any limit on silence, with real processes. */
+@Timeout(1800)
+class LongValidationSystemTest {
+    /** Blocks of the validation set. The default takes more than ten seconds on one core. */
+    private static final int BLOCKS = Integer.getInteger("steel.validation.blocks", 200);
+
+    private static final int LENGTH = 256;
+    private static final int VOCABULARY = 900;
+    private static final int STEPS = 2;
+
+    @TempDir
+    private Path folder;
+
+    /** The learning rate is too small to change a weight, so the last validation has to repeat the first one. */
+    @Test
+    void shouldSaveDuringTheLastValidationAndCompleteItOnResume() throws Exception {
+        writeRecipe();
+        List<Object> train =
+                new ArrayList<>(List.of("train", folder.resolve("recipe.yaml"), "--dir", run(), "--workers", 1));
+        Process node = SteelProcess.start(folder.resolve("log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), train);
+        try {
+            // the line of a step is written once the next step is decided
+            Awaitility.await("the last validation")
+                    .atMost(Duration.ofMinutes(15))
+                    .pollInterval(Duration.ofMillis(50))
+                    .until(() -> new TrainedRun(run()).steps() >= STEPS - 1);
+            assertThat(events("generation")).hasSize(1);
+            node.destroy();
+            assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            node.destroyForcibly();
+        }
+        assertThat(run().resolve("checkpoints/step-%08d".formatted(STEPS))).exists();
+        assertThat(lines("metrics.jsonl").get(STEPS - 1).path("validation_loss").isNull())
+                .as("the command did not wait for the validation")
+                .isTrue();
+
+        train.add("--resume");
+        CliRun resumed = CliRun.of(train.toArray());
+
+        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
+        List<JsonNode> metrics = lines("metrics.jsonl");
+        assertThat(metrics).hasSize(STEPS);
+        assertThat(metrics.get(STEPS - 1).path("validation_loss").doubleValue())
+                .isPositive()
+                .isEqualTo(metrics.get(0).path("validation_loss_before").doubleValue());
+        assertThat(events("generation")).as("to train, to save, to validate").hasSize(3);
+        assertThat(events("checkpoint_failed")).isEmpty();
+    }
+
+    private Path run() {
+        return folder.resolve("run");
+    }
+
+    private List<JsonNode> events(String type) throws IOException {
+        return lines("events.jsonl").stream()
+                .filter(event -> event.path("type").asText().equals(type))
+                .toList();
+    }
+
+    private List<JsonNode> lines(String file) throws IOException {
+        return new ObjectMapper()
+                .readerFor(JsonNode.class)
+                .<JsonNode>readValues(Files.readString(run().resolve(file)))
+                .readAll();
+    }
+
+    private void writeRecipe() throws IOException {
+        ModelSpec model = ModelSpec.builder()
+                .vocabSize(VOCABULARY)
+                .hiddenSize(320)
+                .layers(5)
+                .maxPositions(LENGTH)
+                .heads(5, 5)
+                .feedForward(FeedForwardSpec.swiGlu(960))
+                .build();
+        Files.writeString(
+                folder.resolve("config.json"), ModelConfigReader.write(model).toString());
+        writeShard("train", 8);
+        writeShard("held-out", BLOCKS);
+        Files.writeString(
+                folder.resolve("recipe.yaml"),
+                """
+                kind: pretrain
+                model: {config: config.json}
+                data: {train: [{path: train}], validation: [{path: held-out}], sequence_length: %d}
+                train:
+                  steps: %d
+                  global_batch: 2
+                  micro_batch: 2
+                  optimizer: {lr: 1.0e-30}
+                  precision: fp32
+                  ignore_index: 0
+                cluster: {threads_per_worker: 1}
+                """
+                        .formatted(LENGTH, STEPS));
+    }
+
+    private void writeShard(String set, int blocks) throws IOException {
+        int tokens = (LENGTH + 1) * blocks;
+        ByteBuffer bytes = ByteBuffer.allocate(24 + 4 * tokens).order(ByteOrder.LITTLE_ENDIAN);
+        bytes.put("LITPKDS".getBytes(StandardCharsets.US_ASCII))
+                .putLong(1)
+                .put((byte) 4)
+                .putLong(tokens);
+        new SplittableRandom(blocks).ints(tokens, 1, VOCABULARY).forEach(bytes::putInt);
+        Files.createDirectories(folder.resolve(set));
+        Files.write(folder.resolve(set).resolve("s_process0_0000000000.bin"), bytes.array());
+    }
+}
