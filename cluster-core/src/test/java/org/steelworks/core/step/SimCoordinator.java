@@ -537,7 +537,7 @@ final class SimCoordinator implements CoordinatorPort {
             }
         }
         long ofLife = life;
-        long chapters = world.chapter + world.healed;
+        int chapters = world.chapter + world.healed;
         long last = steps.get(steps.size() - 1).step();
         world.in(world.durations.of(Operation.RECORD), () -> {
             // the files answer for the steps of a chapter before the next one begins
