@@ -132,8 +132,9 @@ public final class PackRun {
         return tokenizer.special().eos().orElseThrow(() -> unnamed("eos_token", "ends each document"));
     }
 
+    /** Llama's and Mistral's tokenizers name no pad token. */
     private int pad() throws InvalidTokenizer {
-        return tokenizer.special().pad().orElseThrow(() -> unnamed("pad_token", "fills up the last block"));
+        return tokenizer.special().pad().orElse(eos());
     }
 
     private InvalidTokenizer unnamed(String key, String use) {

@@ -251,7 +251,14 @@ class PackRunTest {
         Files.writeString(bare.resolve("tokenizer_config.json"), config.replace("\"pad_token\"", "\"unused\""));
         PackSpec padless = new PackSpec(
                 List.of(in), bare, folder.resolve("out"), 4, 1, new PackRules.Corrected(FieldRule.TEXT), 1);
-        assertThatThrownBy(() -> PackRun.run(padless, p -> {})).hasMessageContaining("names no pad_token");
+        ShardIndex index = PackRun.run(padless, p -> {}).index();
+        assertThat(index.padId())
+                .as("the end token pads where there is no pad token")
+                .isEqualTo(index.eosId());
+        Files.writeString(bare.resolve("tokenizer_config.json"), config.replace("\"eos_token\"", "\"unused\""));
+        PackSpec endless = new PackSpec(
+                List.of(in), bare, folder.resolve("endless"), 4, 1, new PackRules.Corrected(FieldRule.TEXT), 1);
+        assertThatThrownBy(() -> PackRun.run(endless, p -> {})).hasMessageContaining("names no eos_token");
     }
 
     private Map<String, String> packedAgain() throws IOException {
