@@ -21,4 +21,9 @@ public record CheckpointSpec(String dir, long everySteps, double everyMinutes, i
     public long everyNs() {
         return (long) Math.ceil(everyMinutes * 60e9);
     }
+
+    /** How many timed checkpoints a run of this duration keeps at most, besides the others. */
+    public long timedKept(double runMinutes) {
+        return everyMinutes == 0 ? 0 : (long) Math.min(keep, runMinutes / everyMinutes);
+    }
 }

@@ -237,7 +237,10 @@ final class PlanCommand implements Callable<Integer> {
             plan.put("pace_unknown", e.getMessage());
         }
         plan.put("checkpoint_bytes", checkpoint);
-        plan.put("checkpoints_bytes", checkpoint * (run.checkpoint().keep() + 1L));
+        double minutes = plan.path("pace").path("total_seconds").asDouble(Double.POSITIVE_INFINITY) / 60;
+        plan.put(
+                "checkpoints_bytes",
+                checkpoint * (run.checkpoint().keep() + 1L + run.checkpoint().timedKept(minutes)));
         return plan;
     }
 
