@@ -196,13 +196,23 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
             endAsked |= RunCommand.isEnd(asked.command());
             waiting.stash(asked);
             endWithoutData();
+            if (asked.command() instanceof RunCommand.Suspend && spec == null) {
+                // encoding examples and the reference pass can take hours, and the node's end has nothing to save
+                endUnstarted();
+            }
         }
         return this;
     }
 
     /** A run that has no data to begin with has nothing to save: its end does not wait for them. */
     private void endWithoutData() {
-        if (endAsked && feedMissing && coordinator == null && !ended) {
+        if (endAsked && feedMissing && coordinator == null) {
+            endUnstarted();
+        }
+    }
+
+    private void endUnstarted() {
+        if (!ended) {
             ended = true;
             request.replyTo().tell(new RunUpdate.Stopped(newestCheckpoint()));
         }
@@ -326,6 +336,9 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
     // ---- the data
 
     private Behavior<Message> onLooked(Looked looked) {
+        if (ended) {
+            return this;
+        }
         if (looked.failure() != null) {
             return failed(looked.failure());
         }
