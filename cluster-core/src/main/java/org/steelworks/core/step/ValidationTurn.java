@@ -17,6 +17,8 @@ final class ValidationTurn {
 
     private LeafRange running;
     private boolean skipped;
+    /** All batches of the share before this one are known. */
+    private int next;
 
     /** The weights have changed. */
     void forget() {
@@ -27,6 +29,7 @@ final class ValidationTurn {
     /** @param batches this member's share in the present generation, or null if no validation is due */
     void want(LeafRange batches) {
         share = batches;
+        next = batches == null ? 0 : batches.from();
         running = null;
         skipped = false;
     }
@@ -46,11 +49,10 @@ final class ValidationTurn {
     }
 
     private int firstUnknown() {
-        int batch = share.from();
-        while (batch < share.to() && known.containsKey(batch)) {
-            batch++;
+        while (next < share.to() && known.containsKey(next)) {
+            next++;
         }
-        return batch;
+        return next;
     }
 
     /** Starts the first range of batches whose losses are not known. */
