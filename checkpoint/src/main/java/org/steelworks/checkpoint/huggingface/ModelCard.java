@@ -26,7 +26,8 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
     /** The text of {@code README.md}. */
     String text(ModelSpec spec, DType dtype, boolean tokenizer) {
         StringBuilder text = new StringBuilder(2048);
-        text.append("---\nlicense: apache-2.0\nlibrary_name: transformers\npipeline_tag: text-generation\n")
+        text.append(ModelFamilies.of(spec).exportsLicence() ? "---\nlicense: apache-2.0\n" : "---\n")
+                .append("library_name: transformers\npipeline_tag: text-generation\n")
                 .append("tags:\n- steelworks\n---\n\n# ")
                 .append(title)
                 .append("\n\n");

@@ -148,7 +148,9 @@ public final class ModelExport {
         }
         String card = settings.card().text(spec, settings.dtype(), settings.tokenizer() != null);
         small.put("README.md", card.getBytes(StandardCharsets.UTF_8));
-        small.put("LICENSE", resource("LICENSE"));
+        if (ModelFamilies.of(spec).exportsLicence()) {
+            small.put("LICENSE", resource("LICENSE"));
+        }
 
         ShardPlan plan = plan(table);
         List<String> files = new ArrayList<>(writeShards(plan, table, weights, store, folder));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.checkpoint.testkit.TinyModels;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
@@ -74,6 +76,29 @@ class ModelExportTest {
         }
         assertThat(json(folder.resolve("out/config.json")).path("torch_dtype").asText())
                 .isEqualTo("bfloat16");
+    }
+
+    @Test
+    void shouldStateNoLicenceForALlama() throws IOException {
+        try (ModelImport source = ModelImport.open(TinyModels.folder("f32"))) {
+            ObjectNode config = ((ObjectNode) json(TinyModels.folder("f32").resolve("config.json")))
+                    .retain(
+                            "vocab_size",
+                            "hidden_size",
+                            "intermediate_size",
+                            "num_hidden_layers",
+                            "num_attention_heads",
+                            "num_key_value_heads",
+                            "tie_word_embeddings")
+                    .put("model_type", "llama");
+            export(DType.F32, 1 << 20, null).export(ModelFamilies.read(config), source, folder.resolve("llama"));
+            export(DType.F32, 1 << 20, null).export(source.spec(), source, folder.resolve("qwen2"));
+        }
+
+        assertThat(folder.resolve("llama/LICENSE")).doesNotExist();
+        assertThat(folder.resolve("llama/README.md")).content().doesNotContain("license");
+        assertThat(folder.resolve("qwen2/LICENSE")).exists();
+        assertThat(folder.resolve("qwen2/README.md")).content().startsWith("---\nlicense: apache-2.0\n");
     }
 
     @Test

@@ -30,6 +30,11 @@ public abstract class ModelFamily {
         return architecture;
     }
 
+    /** Whether an export states Apache-2.0 as its licence. Weights of most families come with terms of their own. */
+    public boolean exportsLicence() {
+        return false;
+    }
+
     /** Whether transformers needs the modelling file that an export brings along. */
     public boolean needsModellingFile() {
         return false;

@@ -33,6 +33,11 @@ class Qwen2Family extends ModelFamily {
 
     /** Stored manifests and evaluation journals depend on these keys and on their order. */
     @Override
+    public boolean exportsLicence() {
+        return true;
+    }
+
+    @Override
     public ObjectNode write(ModelSpec spec) {
         FeedForwardSpec feedForward = spec.feedForward();
         ObjectNode config = JsonNodeFactory.instance.objectNode();
