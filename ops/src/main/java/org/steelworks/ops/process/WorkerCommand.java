@@ -70,6 +70,8 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        return builder.start();
+        Process process = builder.start();
+        OomScore.raise(process.pid());
+        return process;
     }
 }

@@ -130,4 +130,10 @@ class KitTest {
 
         assertThat(config.at("/scrape_configs/0/honor_labels").asBoolean()).isTrue();
     }
+
+    /** The default policy, stop, ends the whole unit when the OOM killer takes one of its processes. */
+    @Test
+    void theUnitSurvivesAnOomKillOfAWorker() throws IOException {
+        assertThat(Files.readAllLines(KIT.resolve("steel-node.service"))).contains("OOMPolicy=continue");
+    }
 }
