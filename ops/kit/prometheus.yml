@@ -7,5 +7,9 @@ scrape_configs:
     scrape_interval: 15s               # rates over two minutes need more than the two readings of the usual minute
     authorization: {credentials_file: /etc/prometheus/steelworks-token}
     static_configs:
-      - targets: ["127.0.0.1:7600"]    # each control node
+      - targets: ["127.0.0.1:7600"]    # a control node on the machine of Prometheus
+    # For control nodes on other machines: start them with steel node --join FILE --https, list their addresses
+    # as targets, copy ca.pem from a node's folder, and uncomment these two lines.
+    # scheme: https
+    # tls_config: {ca_file: /etc/prometheus/steelworks-ca.pem}
 rule_files: [prometheus-alerts.yml]

@@ -136,4 +136,21 @@ class KitTest {
     void theUnitSurvivesAnOomKillOfAWorker() throws IOException {
         assertThat(Files.readAllLines(KIT.resolve("steel-node.service"))).contains("OOMPolicy=continue");
     }
+
+    @Test
+    void theUnitsInstructionsCreateTheFolderOfTheJoinFile() throws IOException {
+        assertThat(KIT.resolve("steel-node.service"))
+                .content()
+                .containsPattern("install -D .* /etc/steelworks/node.join");
+    }
+
+    @Test
+    void prometheusCanBeSwitchedToHttps() throws IOException {
+        String uncommented =
+                Files.readString(KIT.resolve("prometheus.yml")).replaceAll("# (scheme|tls_config):", "$1:");
+        JsonNode job = new ObjectMapper(new YAMLFactory()).readTree(uncommented).at("/scrape_configs/0");
+
+        assertThat(job.path("scheme").asText()).isEqualTo("https");
+        assertThat(job.at("/tls_config/ca_file").asText()).endsWith("ca.pem");
+    }
 }
