@@ -2,8 +2,11 @@ package org.steelworks.core.aeron;
 
 /** Decides how frames get from one process to another, and what shared memory that takes. */
 public final class StreamPlan {
-    /** What a driver needs before the first stream: its counters, error log and command buffers. */
-    private static final long DRIVER_BYTES = 16L << 20;
+    /**
+     * What a driver needs before the first stream. Its counters, error log, loss report and command buffers take just over 47 MiB
+     * with Aeron's defaults. The rest is for the metadata page of each log.
+     */
+    private static final long DRIVER_BYTES = 48L << 20;
 
     private static final int TERMS_PER_LOG = 3;
     private static final int SLOTS = 1024;

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,20 @@ class MediaDriverOwnerTest {
                 .hasMessageContaining("need 1099511627776 MiB")
                 .hasMessageContaining("--shm-size");
         assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void shouldTakeNoMoreSpaceThanTheCheckCounts() throws IOException {
+        try (MediaDriverOwner owner = start(1);
+                Stream<Path> files = Files.walk(owner.driverFolder())) {
+            long taken = files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+
+            assertThat(taken)
+                    .isPositive()
+                    .isLessThanOrEqualTo(StreamPlan.sharedMemoryBytes(1, 0, Station.settings(folder)));
+        }
     }
 
     @Test

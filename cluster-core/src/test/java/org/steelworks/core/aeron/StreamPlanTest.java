@@ -44,9 +44,9 @@ class StreamPlanTest {
     @Test
     void shouldCountThreeTermsPerPairAndDirection() {
         long mib = 1 << 20;
-        assertThat(StreamPlan.sharedMemoryBytes(4, 0, SETTINGS)).isEqualTo(16 * mib + 12 * 3 * 4 * mib);
+        assertThat(StreamPlan.sharedMemoryBytes(4, 0, SETTINGS)).isEqualTo(48 * mib + 12 * 3 * 4 * mib);
         assertThat(StreamPlan.sharedMemoryBytes(2, 3, SETTINGS))
-                .isEqualTo(16 * mib + 2 * 3 * 4 * mib + 2 * (2 * 3) * 3 * 8 * mib);
+                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + 2 * (2 * 3) * 3 * 8 * mib);
     }
 
     @Test
