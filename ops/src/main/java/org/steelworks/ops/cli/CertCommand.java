@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 import org.steelworks.ops.join.Authority;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.join.Renewal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -65,7 +66,7 @@ final class CertCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command: init or node");
+        throw new ParameterException(spec.commandLine(), "Missing command: init, node or renew");
     }
 
     /** What several control nodes share. */
@@ -232,6 +233,30 @@ final class CertCommand implements Runnable {
                 dir,
                 JoinBundle.issue(authority, name, host, ports.port, ports.dataPort, roles, control, null),
                 control.get(0).startsWith(host + ":"));
+        return 0;
+    }
+
+    @Command(
+            name = "renew",
+            description =
+                    "Renew the certificates of the authority and of every join file in its folder. Old and new files work together.",
+            mixinStandardHelpOptions = true)
+    int renew(
+            @Option(
+                            names = "--dir",
+                            paramLabel = "D",
+                            defaultValue = "steel-certs",
+                            description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+                    Path dir)
+            throws IOException {
+        PrintWriter out = spec.commandLine().getOut();
+        Renewal.renew(dir).forEach(out::println);
+        out.flush();
+        if (!SteelMain.quiet(spec)) {
+            PrintWriter err = spec.commandLine().getErr();
+            err.println("Copy each file to its machine and restart the node there, in any order.");
+            err.flush();
+        }
         return 0;
     }
 

@@ -11,6 +11,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
@@ -23,10 +24,14 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -84,7 +89,7 @@ public final class Authority {
         try {
             KeyPair pair = pair();
             X500Name name = name("steelworks authority");
-            X509Certificate own = signed(name, pair, name, pair.getPrivate(), null);
+            X509Certificate own = signed(name, pair.getPublic(), name, pair, null);
             String password = password();
             KeyStore store = empty();
             store.setKeyEntry(CA, pair.getPrivate(), password.toCharArray(), new X509Certificate[] {own});
@@ -121,6 +126,37 @@ public final class Authority {
         }
     }
 
+    /**
+     * Signs the authority's certificate again and stores it in {@code folder}. Key and name stay the same, so machines with the
+     * old certificate and machines with the new one trust each other.
+     */
+    Authority renew(Path folder) throws IOException {
+        try {
+            X500Name name = subject();
+            X509Certificate own = signed(name, certificate.getPublicKey(), name, keys(), null);
+            String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
+            KeyStore store = empty();
+            store.setKeyEntry(CA, key, password.toCharArray(), new X509Certificate[] {own});
+            Secrets.replace(folder.resolve(KEY_FILE), bytes(store, password));
+            return new Authority(key, own, dataKey);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
+        }
+    }
+
+    /** Whether this authority made the file, before or after a renewal. */
+    boolean issued(JoinBundle bundle) throws IOException {
+        return JoinKeys.of(bundle).authorityKey().equals(certificate.getPublicKey());
+    }
+
+    private X500Name subject() {
+        return new X500Name(certificate.getSubjectX500Principal().getName());
+    }
+
+    private KeyPair keys() {
+        return new KeyPair(certificate.getPublicKey(), key);
+    }
+
     /** Signs a new key for a machine that others reach at {@code host}, a name or an address. */
     Identity issue(String name, String host) throws IOException {
         try {
@@ -128,8 +164,7 @@ public final class Authority {
             boolean address = host.matches("[0-9.]+") || host.contains(":");
             GeneralNames hosts =
                     new GeneralNames(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
-            X509Certificate own =
-                    signed(new X500Name(certificate.getSubjectX500Principal().getName()), pair, name(name), key, hosts);
+            X509Certificate own = signed(subject(), pair.getPublic(), name(name), keys(), hosts);
             String password = password();
             KeyStore keys = empty();
             keys.setKeyEntry(NODE, pair.getPrivate(), password.toCharArray(), new X509Certificate[] {own, certificate});
@@ -146,8 +181,13 @@ public final class Authority {
         }
     }
 
+    /**
+     * A certificate with the extensions that RFC 5280 requires and strict clients check.
+     *
+     * @param hosts null for the authority's own
+     */
     private static X509Certificate signed(
-            X500Name issuer, KeyPair pair, X500Name subject, PrivateKey by, GeneralNames hosts)
+            X500Name issuer, PublicKey subjectKey, X500Name subject, KeyPair by, GeneralNames hosts)
             throws GeneralSecurityException, OperatorCreationException, IOException {
         Instant now = Instant.now();
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
@@ -156,13 +196,23 @@ public final class Authority {
                 Date.from(now.minus(EARLIER)),
                 Date.from(now.plus(DAYS, ChronoUnit.DAYS)),
                 subject,
-                pair.getPublic());
+                subjectKey);
+        JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
+        builder.addExtension(Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(subjectKey));
+        builder.addExtension(
+                Extension.authorityKeyIdentifier, false, identifiers.createAuthorityKeyIdentifier(by.getPublic()));
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(hosts == null));
-        if (hosts != null) {
+        if (hosts == null) {
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+        } else {
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+            // a node both accepts and opens connections
+            KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
             builder.addExtension(Extension.subjectAlternativeName, false, hosts);
         }
         return new JcaX509CertificateConverter()
-                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(by)));
+                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(by.getPrivate())));
     }
 
     private static X500Name name(String common) {

@@ -115,7 +115,7 @@ public record JoinBundle(
     }
 
     public void write(Path file) throws IOException {
-        Secrets.write(file, JSON.writeValueAsBytes(this));
+        Secrets.replace(file, JSON.writeValueAsBytes(this));
     }
 
     /** Why this machine cannot be the node that the file is for, or empty. */

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.PublicKey;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -73,6 +74,10 @@ public final class JoinKeys {
         } catch (CertificateEncodingException e) {
             throw new IOException("the authority's certificate cannot be written: " + e.getMessage(), e);
         }
+    }
+
+    PublicKey authorityKey() {
+        return authority.getPublicKey();
     }
 
     /** For connections with other machines of the cluster. */

@@ -74,4 +74,22 @@ class CertCommandTest {
         assertThat(refused.err()).contains(why);
         assertThat(dir.resolve("certificates")).doesNotExist();
     }
+
+    @Test
+    void shouldRenewEveryFileWithItsSettings() throws Exception {
+        List<Object> three = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3", "--port", 7801));
+        three.addAll(List.of(SHARED));
+        assertThat(cert("init", three.toArray()).exitCode()).isZero();
+        JoinBundle before = bundle("node-2");
+
+        CliRun renewed = cert("renew");
+
+        assertThat(renewed.exitCode()).as(renewed.err()).isZero();
+        assertThat(renewed.out().lines()).hasSize(3);
+        assertThat(bundle("node-2").keyStore()).isNotEqualTo(before.keyStore());
+        assertThat(bundle("node-2"))
+                .usingRecursiveComparison()
+                .ignoringFields("keyStore", "trustStore", "password", "expires")
+                .isEqualTo(before);
+    }
 }
