@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.ops.join.Authority;
+import org.steelworks.ops.join.HostRule;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.Renewal;
@@ -150,6 +151,7 @@ final class CertCommand implements Runnable {
                             description = "Folder for the authority and all files (default: ${DEFAULT-VALUE}).")
                     Path dir)
             throws IOException {
+        hosts.forEach(CertCommand::requireHost);
         if (hosts.size() == 2 || hosts.stream().distinct().count() < hosts.size()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
@@ -217,6 +219,7 @@ final class CertCommand implements Runnable {
                     Path dir)
             throws IOException {
         requireName(name);
+        requireHost(host);
         if (!List.of("gpu", "data").containsAll(roles)) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--roles is " + String.join(",", roles) + ": give gpu, data, or both");
@@ -279,6 +282,13 @@ final class CertCommand implements Runnable {
         if (!name.matches(NAME)) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "'" + name + "' is no name of a machine: it must match " + NAME);
+        }
+    }
+
+    private static void requireHost(String host) {
+        String refusal = HostRule.refusal(host);
+        if (!refusal.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, "--host " + refusal);
         }
     }
 }

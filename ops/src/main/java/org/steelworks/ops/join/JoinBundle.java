@@ -124,6 +124,10 @@ public record JoinBundle(
             return "its certificate ended on " + expires + " (the clock here says " + now
                     + "): make a new one with steel cert node " + node + " --host " + host;
         }
+        String unusable = HostRule.refusal(host);
+        if (!unusable.isEmpty()) {
+            return "its host " + unusable + " (steel cert, option --host)";
+        }
         HostPlace place = HostPlace.of(host);
         if (!place.known()) {
             return "it is for the machine " + host + ", a name that has no address here";

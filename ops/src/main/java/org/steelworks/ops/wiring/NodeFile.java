@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
+import org.steelworks.ops.join.HostRule;
 
 /**
  * The settings of one node of a cluster, in a file over the {@code reference.conf} of the modules. Strict: a key that is
@@ -105,6 +106,10 @@ public final class NodeFile {
                     own,
                     "steel.node.roles",
                     "a node without the role control joins others: name one in steel.cluster.seed-nodes");
+        }
+        String unusable = HostRule.refusal(settings.host());
+        if (!unusable.isEmpty()) {
+            throw unsupported(file, own, "steel.node.host", unusable);
         }
         NodeFeed.copies(all);
         if (all.getInt("steel.data.threads") < 0 || all.getInt("steel.data.threads") > 1024) {

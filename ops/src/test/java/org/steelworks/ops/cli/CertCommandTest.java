@@ -92,4 +92,23 @@ class CertCommandTest {
                 .ignoringFields("keyStore", "trustStore", "password", "expires")
                 .isEqualTo(before);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "::1, IPv6",
+        "[::1], IPv6",
+        "2001:db8::7, IPv6",
+        "10.0.0.1:7701, includes a port",
+        "10.0.0.256, IPv4 address"
+    })
+    void shouldRefuseAnUnusableHostBeforeWritingAnything(String host, String why) {
+        CliRun init = cert("init", "--host", host);
+        assertThat(init.exitCode()).isEqualTo(2);
+        assertThat(init.err()).contains(host, why);
+        assertThat(dir.resolve("certificates")).doesNotExist();
+
+        assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
+        assertThat(cert("node", "gpu-2", "--host", host).err()).contains(host, why);
+        assertThat(dir.resolve("certificates/gpu-2.join")).doesNotExist();
+    }
 }

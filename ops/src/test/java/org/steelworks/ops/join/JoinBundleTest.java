@@ -99,6 +99,7 @@ class JoinBundleTest {
                 .startsWith("its certificate ended on ")
                 .contains("steel cert node gpu-2 --host 127.0.0.1");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now)).startsWith("it is for the machine at 192.0.2.7");
+        assertThat(issue("gpu-4", "::1").refusal(now)).contains("nodes use IPv4 only");
     }
 
     @Test

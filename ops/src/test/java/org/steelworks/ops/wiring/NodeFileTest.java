@@ -55,6 +55,7 @@ class NodeFileTest {
                 "steel.cluser.name = x | line 4: steel.cluser is unknown",
                 "steel.cluster.seed-node = [] | line 4: steel.cluster.seed-node is unknown; did you mean"
                         + " steel.cluster.seed-nodes?",
+                "steel.node.host = \"::1\" | is an IPv6 address, and nodes use IPv4 only",
                 "pekko.loglevel = DEBUG | line 4: pekko is unknown",
                 "steel.node = data | steel.node is a section with keys of its own",
                 "steel.data.threads = many | steel.data.threads",
