@@ -120,6 +120,7 @@ final class NodeCommand implements Callable<Integer> {
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.FAILED, from.bundle + ": " + refusal);
         }
+        bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(
                     CommandFailure.USAGE,

@@ -38,6 +38,7 @@ public final class JoinCheck {
                 keys.issued(),
                 bundle.expires(),
                 place,
+                bundle.loopback(),
                 ports(bundle, place, workers),
                 controls(bundle, new ControlProbe(keys.context(), PATIENCE, REFUSAL)),
                 place.here() ? mtu(bundle.host()) : 0,

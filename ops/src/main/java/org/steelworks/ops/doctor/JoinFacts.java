@@ -3,7 +3,9 @@ package org.steelworks.ops.doctor;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.ops.join.HostPlace;
+import org.steelworks.ops.join.LoopbackRule;
 
 /**
  * What {@link JoinRule} decides on: a machine that is about to join, as it is now.
@@ -13,6 +15,7 @@ import org.steelworks.ops.join.HostPlace;
  * @param issued when the file was made, by the clock of the machine that made it
  * @param expires end of the file's certificate
  * @param place whether the file is for this machine
+ * @param loopback what is wrong if its host resolves to a loopback address
  * @param ports those that the node would listen at
  * @param controls the ways to the control nodes; none where this machine is the control node
  * @param mtu largest packet of the network interface, bytes; 0 where it is not known
@@ -26,6 +29,7 @@ record JoinFacts(
         Instant issued,
         Instant expires,
         HostPlace place,
+        Optional<LoopbackRule.Problem> loopback,
         List<Port> ports,
         List<ControlTry> controls,
         int mtu,

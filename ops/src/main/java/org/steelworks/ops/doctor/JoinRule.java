@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.ops.join.HostPlace;
+import org.steelworks.ops.join.LoopbackRule;
 
 /** Decides what will go wrong when a machine joins, and what to do about it. */
 final class JoinRule {
@@ -28,7 +29,7 @@ final class JoinRule {
      */
     static List<Finding> findings(String node, String host, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
-        findings.add(address(host, facts.place()));
+        findings.add(facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.place())));
         findings.add(certificate(node, host, facts));
         findings.add(clock(facts));
         findings.addAll(ports(facts.ports()));
@@ -47,6 +48,12 @@ final class JoinRule {
         findings.add(sharedMemory(facts));
         findings.add(socketBuffer(facts));
         return findings;
+    }
+
+    private static Finding loopback(LoopbackRule.Problem problem) {
+        return problem.fatal()
+                ? Finding.missing("address", problem.reason(), problem.advice())
+                : Finding.warning("address", problem.reason(), problem.advice());
     }
 
     private static Finding address(String host, HostPlace place) {

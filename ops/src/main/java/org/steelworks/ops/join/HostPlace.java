@@ -11,9 +11,10 @@ import java.util.List;
  *
  * @param known whether it has an address
  * @param here whether that is one of this machine's
+ * @param loopback whether that is a loopback address, which no other machine reaches
  * @param own addresses at which others may reach this machine
  */
-public record HostPlace(boolean known, boolean here, List<String> own) {
+public record HostPlace(boolean known, boolean here, boolean loopback, List<String> own) {
     /** Looks it up. */
     public static HostPlace of(String host) throws SocketException {
         List<String> own = NetworkInterface.networkInterfaces()
@@ -25,9 +26,9 @@ public record HostPlace(boolean known, boolean here, List<String> own) {
         try {
             InetAddress address = InetAddress.getByName(host);
             boolean here = address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-            return new HostPlace(true, here, own);
+            return new HostPlace(true, here, address.isLoopbackAddress(), own);
         } catch (UnknownHostException e) {
-            return new HostPlace(false, false, own);
+            return new HostPlace(false, false, false, own);
         }
     }
 

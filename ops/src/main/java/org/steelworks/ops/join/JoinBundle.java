@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -136,7 +138,23 @@ public record JoinBundle(
             return "it is for the machine at " + host + ", and this one has " + place.ownText()
                     + ": make one for it with steel cert node NAME --host ADDRESS";
         }
-        return "";
+        return loopback()
+                .filter(LoopbackRule.Problem::fatal)
+                .map(LoopbackRule.Problem::text)
+                .orElse("");
+    }
+
+    /** What is wrong if the host resolves to a loopback address on this machine. */
+    public Optional<LoopbackRule.Problem> loopback() throws IOException {
+        HostPlace place = HostPlace.of(host);
+        if (!place.loopback()) {
+            return Optional.empty();
+        }
+        List<HostPlace> controls = new ArrayList<>();
+        for (String address : control) {
+            controls.add(HostPlace.of(address.substring(0, address.lastIndexOf(':'))));
+        }
+        return LoopbackRule.decide(host, place, controls);
     }
 
     /**

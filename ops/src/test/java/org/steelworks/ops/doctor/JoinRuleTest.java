@@ -6,14 +6,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.steelworks.ops.doctor.ControlTry.Reach;
 import org.steelworks.ops.doctor.Finding.State;
 import org.steelworks.ops.join.HostPlace;
+import org.steelworks.ops.join.LoopbackRule;
 
 class JoinRuleTest {
     private static final Instant ISSUED = Instant.parse("2026-03-01T12:00:00Z");
-    private static final HostPlace HERE = new HostPlace(true, true, List.of("10.0.0.2"));
+    private static final HostPlace HERE = new HostPlace(true, true, false, List.of("10.0.0.2"));
     private static final List<JoinFacts.Port> FREE = List.of(
             new JoinFacts.Port(false, 7701, ""),
             new JoinFacts.Port(true, 7710, ""),
@@ -21,6 +23,7 @@ class JoinRuleTest {
 
     private Instant now = ISSUED.plusSeconds(600);
     private HostPlace place = HERE;
+    private Optional<LoopbackRule.Problem> loopback = Optional.empty();
     private List<JoinFacts.Port> ports = FREE;
     private List<ControlTry> controls = List.of(tried(Reach.LET_IN, ""));
     private int mtu = 1500;
@@ -41,6 +44,7 @@ class JoinRuleTest {
                         ISSUED,
                         ISSUED.plus(Duration.ofDays(3650)),
                         place,
+                        loopback,
                         ports,
                         controls,
                         mtu,
@@ -80,12 +84,21 @@ class JoinRuleTest {
 
     @Test
     void shouldNameTheAddressThatTheFileIsFor() {
-        place = new HostPlace(true, false, List.of("10.0.0.3", "10.1.0.3"));
+        place = new HostPlace(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
         assertThat(fault().found())
                 .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
 
-        place = new HostPlace(false, false, List.of());
+        place = new HostPlace(false, false, false, List.of());
         assertThat(fault().found()).contains("a name that has no address here");
+    }
+
+    @Test
+    void shouldReportAHostOnLoopback() {
+        loopback = Optional.of(new LoopbackRule.Problem(true, "reason", "advice"));
+        assertThat(fault()).isEqualTo(Finding.missing("address", "reason", "advice"));
+
+        loopback = Optional.of(new LoopbackRule.Problem(false, "reason", "advice"));
+        assertThat(fault().state()).isEqualTo(State.WARNING);
     }
 
     @Test

@@ -123,4 +123,37 @@ class JoinBundleTest {
                 .hasMessageContaining("has an authority already");
         assertThatThrownBy(() -> Authority.open(dir)).hasMessageContaining("steel cert init --host ADDRESS");
     }
+
+    @Test
+    void shouldRefuseALoopbackNameWhenTheControlNodeIsElsewhere() throws IOException {
+        assertThat(issue("gpu-2", "localhost").loopback()).isEmpty();
+
+        JoinBundle bundle = JoinBundle.issue(
+                Authority.open(dir.resolve("authority")),
+                "gpu-3",
+                "localhost",
+                7701,
+                7710,
+                List.of("gpu"),
+                List.of("192.0.2.7:7701"),
+                null);
+
+        assertThat(bundle.refusal(Instant.now())).startsWith("localhost resolves to a loopback address here");
+    }
+
+    @Test
+    void shouldWarnOfAMachineNameOnLoopbackWhileAllControlNodesAreHere() {
+        HostPlace debian = new HostPlace(true, true, true, List.of("10.0.0.2"));
+        HostPlace elsewhere = new HostPlace(true, false, false, List.of("10.0.0.2"));
+
+        LoopbackRule.Problem alone =
+                LoopbackRule.decide("mill", debian, List.of(debian)).orElseThrow();
+        assertThat(alone.fatal()).isFalse();
+        assertThat(alone.advice()).contains("/etc/hosts", "10.0.0.2");
+        assertThat(LoopbackRule.decide("mill", debian, List.of(debian, elsewhere))
+                        .orElseThrow()
+                        .fatal())
+                .isTrue();
+        assertThat(LoopbackRule.decide("127.0.0.2", debian, List.of(debian))).isEmpty();
+    }
 }
