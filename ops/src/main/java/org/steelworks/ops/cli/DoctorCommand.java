@@ -3,6 +3,7 @@ package org.steelworks.ops.cli;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.Config;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -50,10 +51,16 @@ final class DoctorCommand implements Callable<Integer> {
             description = "With --join: worker processes that the node will have (default: as steel node --join).")
     private Integer workers;
 
+    @Option(names = "--config", paramLabel = "F", description = "With --join: settings that the node will add (HOCON).")
+    private Path configFile;
+
     @Override
     public Integer call() throws IOException {
         if (bundle == null && workers != null) {
             throw new CommandFailure(CommandFailure.USAGE, "--workers goes with --join BUNDLE");
+        }
+        if (bundle == null && configFile != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--config goes with --join BUNDLE");
         }
         if (workers != null) {
             UpCommand.check("--workers", workers, 0, 1022);
@@ -80,10 +87,11 @@ final class DoctorCommand implements Callable<Integer> {
     }
 
     private List<Finding> joining(JoinBundle file) throws IOException {
+        Config local = NodeCommand.localSettings(configFile);
         boolean control = file.roles().contains("control");
         int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
         List<Finding> findings = new ArrayList<>(control ? MachineCheck.all() : MachineCheck.worker());
-        findings.addAll(JoinCheck.of(file, slots, Clock.systemUTC()));
+        findings.addAll(JoinCheck.of(file, slots, local, Clock.systemUTC()));
         return findings;
     }
 }

@@ -1,5 +1,7 @@
 package org.steelworks.ops.cli;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -16,10 +18,10 @@ import org.steelworks.ops.wiring.EndSignals;
 import org.steelworks.ops.wiring.JoinedNode;
 import org.steelworks.ops.wiring.LocalNode;
 import org.steelworks.ops.wiring.NodeFile;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code steel node}: one node of a cluster of several, in the foreground. */
@@ -48,21 +50,14 @@ final class NodeCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    /** One of the two. */
-    static final class From {
-        @Option(
-                names = "--join",
-                required = true,
-                paramLabel = "BUNDLE",
-                description = "The machine's file of steel cert.")
-        private Path bundle;
+    @Option(names = "--join", paramLabel = "BUNDLE", description = "The machine's file of steel cert.")
+    private Path joinFile;
 
-        @Option(names = "--config", required = true, paramLabel = "F", description = "Settings of the node (HOCON).")
-        private Path file;
-    }
-
-    @ArgGroup(multiplicity = "1")
-    private From from;
+    @Option(
+            names = "--config",
+            paramLabel = "F",
+            description = "Settings of the node (HOCON). With --join: settings to add to those of the join file.")
+    private Path configFile;
 
     @Option(
             names = "--workers",
@@ -92,19 +87,20 @@ final class NodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        if (from.bundle == null && (workers != null || dir != null || https)) {
+        if (joinFile == null && configFile == null) {
+            throw new ParameterException(
+                    spec.commandLine(), "Missing required option: --join BUNDLE, --config F, or both");
+        }
+        if (joinFile == null && (workers != null || dir != null || https)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "--workers, --dir and --https go with --join; with --config F they are keys of F");
         }
-        Path file = from.bundle == null ? from.file : unpacked(JoinBundle.read(from.bundle));
-        if (!Files.isRegularFile(file)) {
-            throw new CommandFailure(
-                    CommandFailure.NOT_FOUND, "settings " + file + ": there is no such file; check the path");
-        }
+        Config local = joinFile == null ? ConfigFactory.empty() : localSettings(configFile);
+        Path file = joinFile == null ? existing(configFile) : unpacked(JoinBundle.read(joinFile));
         NodeFile settings;
         try {
-            settings = NodeFile.read(file);
+            settings = NodeFile.read(file, local);
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage());
         }
@@ -115,10 +111,27 @@ final class NodeCommand implements Callable<Integer> {
         return settings.isControl() ? control(file, settings, end) : data(settings, end);
     }
 
+    private static Path existing(Path file) {
+        if (!Files.isRegularFile(file)) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND, "settings " + file + ": there is no such file; check the path");
+        }
+        return file;
+    }
+
+    /** The settings of {@code --config} beside {@code --join}; empty for a null file. */
+    static Config localSettings(Path file) {
+        try {
+            return file == null ? ConfigFactory.empty() : NodeFile.local(existing(file));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+        }
+    }
+
     private Path unpacked(JoinBundle bundle) throws IOException {
         String refusal = bundle.refusal(Instant.now());
         if (!refusal.isEmpty()) {
-            throw new CommandFailure(CommandFailure.FAILED, from.bundle + ": " + refusal);
+            throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
         }
         bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
         if (https && !bundle.roles().contains("control")) {
@@ -151,7 +164,7 @@ final class NodeCommand implements Callable<Integer> {
                 out.println("Trust   " + file.resolveSibling(JoinBundle.AUTHORITY_FILE));
             }
             out.flush();
-            String told = from.bundle == null ? null : UserToken.save(node.tokenFile());
+            String told = joinFile == null ? null : UserToken.save(node.tokenFile());
             if (told != null) {
                 spec.commandLine().getErr().println(told);
             }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.doctor;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import org.steelworks.core.aeron.AeronSettings;
 
@@ -7,7 +8,7 @@ import org.steelworks.core.aeron.AeronSettings;
 final class DoctorSettings {
     private DoctorSettings() {}
 
-    static AeronSettings aeron() {
-        return AeronSettings.from(ConfigFactory.load());
+    static AeronSettings aeron(Config local) {
+        return AeronSettings.from(local.withFallback(ConfigFactory.load()));
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.doctor;
 
+import com.typesafe.config.Config;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,11 +28,16 @@ public final class JoinCheck {
 
     private JoinCheck() {}
 
-    /** @param workers that the node would have */
-    public static List<Finding> of(JoinBundle bundle, int workers, Clock clock) throws IOException {
+    /**
+     * Runs the checks.
+     *
+     * @param workers that the node would have
+     * @param local settings that the node would add to those of the file
+     */
+    public static List<Finding> of(JoinBundle bundle, int workers, Config local, Clock clock) throws IOException {
         JoinKeys keys = JoinKeys.of(bundle);
         HostPlace place = HostPlace.of(bundle.host());
-        AeronSettings aeron = DoctorSettings.aeron();
+        AeronSettings aeron = DoctorSettings.aeron(local);
         JoinFacts facts = new JoinFacts(
                 clock.instant(),
                 keys.validFrom(),

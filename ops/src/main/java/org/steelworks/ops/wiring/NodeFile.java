@@ -43,15 +43,20 @@ public final class NodeFile {
      * @throws IllegalArgumentException naming file, line and key
      */
     public static NodeFile read(Path file) {
+        return read(file, ConfigFactory.empty());
+    }
+
+    /**
+     * Reads the file that {@code steel node --join} wrote, and adds the machine's own settings.
+     *
+     * @param local from {@link #local}; a key that {@code file} sets too is refused
+     */
+    public static NodeFile read(Path file, Config local) {
         try {
             Config reference = ConfigFactory.defaultReference();
-            Config given = ConfigFactory.parseFile(
-                    file.toFile(),
-                    ConfigParseOptions.defaults()
-                            .setAllowMissing(false)
-                            .setSyntax(ConfigSyntax.CONF)
-                            .setOriginDescription(file.toString()));
-            refuseUnknown(file, given.root(), "", known(reference));
+            Config written = parse(file);
+            refuseRepeated(written, local);
+            Config given = written.withFallback(local);
             for (String key : NEEDED) {
                 if (!given.hasPath(key)) {
                     throw new IllegalArgumentException(
@@ -73,6 +78,47 @@ public final class NodeFile {
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Reads the settings that a machine adds to those of its join file.
+     *
+     * @throws IllegalArgumentException naming file, line and key
+     */
+    public static Config local(Path file) {
+        try {
+            Config local = parse(file).resolve();
+            local.withFallback(ConfigFactory.load()).checkValid(ConfigFactory.defaultReference(), "steel");
+            return local;
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private static Config parse(Path file) {
+        Config given = ConfigFactory.parseFile(
+                file.toFile(),
+                ConfigParseOptions.defaults()
+                        .setAllowMissing(false)
+                        .setSyntax(ConfigSyntax.CONF)
+                        .setOriginDescription(file.toString()));
+        refuseUnknown(file, given.root(), "", known(ConfigFactory.defaultReference()));
+        return given;
+    }
+
+    private static void refuseRepeated(Config written, Config local) {
+        for (Map.Entry<String, ConfigValue> entry : local.entrySet()) {
+            if (written.hasPath(entry.getKey())) {
+                throw new IllegalArgumentException(place(entry.getValue()) + ": " + entry.getKey()
+                        + " comes from the join file or from --workers, --dir or --https: remove it here");
+            }
+        }
+    }
+
+    /** File and line of a value. */
+    private static String place(ConfigValue value) {
+        return value.origin().withLineNumber(-1).description() + " line "
+                + value.origin().lineNumber();
     }
 
     private static Set<String> known(Config reference) {
@@ -124,8 +170,8 @@ public final class NodeFile {
     }
 
     private static IllegalArgumentException unsupported(Path file, Config own, String key, String why) {
-        String line = own.hasPath(key) ? " line " + own.getValue(key).origin().lineNumber() : "";
-        return new IllegalArgumentException(file + line + ": " + key + ": " + why);
+        String place = own.hasPath(key) ? place(own.getValue(key)) : file.toString();
+        return new IllegalArgumentException(place + ": " + key + ": " + why);
     }
 
     /** Whether the node runs jobs, API and dashboard; otherwise it cleans and feeds. */

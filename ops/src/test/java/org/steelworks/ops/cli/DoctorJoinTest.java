@@ -7,11 +7,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code steel doctor --join}, with nobody beyond loopback asked. */
 @Timeout(120)
@@ -83,6 +86,31 @@ class DoctorJoinTest {
             assertThat(finding(run, "TCP ports").path("found").asText())
                     .startsWith(taken.getLocalPort() + " cannot be had");
         }
+    }
+
+    @Test
+    void shouldCheckTheMachinesOwnSettings() throws IOException {
+        Path local = Files.writeString(dir.resolve("local.conf"), "steel.aeron.udp-mtu = 1024");
+
+        CliRun run = CliRun.of("doctor", "--join", machine("gpu-2", "127.0.0.1"), "--config", local, "--json");
+
+        assertThat(finding(run, "MTU").path("found").asText()).endsWith("makes packets of 1052");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "steel.worker.thread = 2, steel.worker.thread is unknown",
+        "steel.worker.threads = 0, steel.worker.threads: it must be from 1",
+        "steel.node.name = other, steel.node.name comes from the join file",
+    })
+    void shouldStartNoNodeWithWrongSettingsOfItsOwn(String line, String why) throws IOException {
+        Path local = Files.writeString(dir.resolve("local.conf"), "\n" + line);
+
+        CliRun run = CliRun.of(
+                "node", "--join", machine("gpu-2", "127.0.0.1"), "--config", local, "--dir", dir.resolve("n"));
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains(local + " line 2: " + why);
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.wiring.LocalNode;
 import org.steelworks.ops.wiring.NodeFile;
 
 class JoinBundleTest {
@@ -155,5 +156,21 @@ class JoinBundleTest {
                         .fatal())
                 .isTrue();
         assertThat(LoopbackRule.decide("127.0.0.2", debian, List.of(debian))).isEmpty();
+    }
+
+    @Test
+    void shouldAddTheMachinesOwnSettings() throws IOException {
+        Path settings = issue("gpu-2", "127.0.0.1").unpack(dir.resolve("node"), 3);
+        Path local =
+                Files.writeString(dir.resolve("local.conf"), "steel.worker.threads = 8\nsteel.aeron.udp-mtu = 8192");
+
+        LocalNode.Options options =
+                NodeFile.read(settings, NodeFile.local(local)).options();
+
+        assertThat(options.threads()).isEqualTo(8);
+        assertThat(options.slots()).isEqualTo(3);
+        assertThat(options.settings())
+                .containsEntry("steel.aeron.udp-mtu", 8192)
+                .containsKey("steel.aeron.key-file");
     }
 }
