@@ -1,0 +1,88 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The JVM flags that the launcher chooses. It runs on a made-up machine of 24 GiB whose java prints its arguments. */
+@Timeout(60)
+class LauncherTest {
+    private final Map<String, String> environment = new HashMap<>();
+
+    @TempDir
+    Path temporary;
+
+    private Path dir;
+
+    @BeforeEach
+    void install() throws IOException {
+        dir = temporary.toRealPath();
+        String launcher = Files.readString(Path.of(System.getProperty("steel.home"), "steel"));
+        write("steel", launcher.replace("/proc/", dir + "/proc/").replace("/sys/", dir + "/sys/"));
+        write("lib/classpath", "@/classpath");
+        write("lib/archives/place", dir + "/lib " + dir + "/jdk");
+        write("jdk/release", "JAVA_VERSION=\"17.0.1\"\n");
+        program("jdk/bin/java", "printf '%s\\n' \"$@\"");
+        write("proc/meminfo", "MemTotal:       25165824 kB\n");
+    }
+
+    private Path write(String name, String text) throws IOException {
+        Path file = dir.resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, text);
+    }
+
+    private void program(String name, String script) throws IOException {
+        assertThat(write(name, "#!/bin/sh\n" + script + "\n").toFile().setExecutable(true))
+                .isTrue();
+    }
+
+    private List<String> flags(int cores, String command) throws Exception {
+        // as nproc of coreutils does
+        program("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
+        ProcessBuilder builder = new ProcessBuilder("sh", dir.resolve("steel").toString(), command);
+        builder.environment().clear();
+        builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
+        builder.environment().put("STEEL_JAVA_HOME", dir.resolve("jdk").toString());
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.getErrorStream()).isEmpty();
+        assertThat(process.waitFor()).isZero();
+        return out.lines().toList();
+    }
+
+    @Test
+    void shouldKeepHeapsSmallOnOneOrTwoCores() throws Exception {
+        for (int cores = 1; cores <= 2; cores++) {
+            assertThat(flags(cores, "prepare")).contains("-Xmn64m", "-Xms128m", "-Xmx8192m");
+            assertThat(flags(cores, "pack")).contains("-XX:+UseSerialGC", "-Xmn16m", "-Xmx8192m");
+            assertThat(flags(cores, "tokenize")).contains("-XX:+UseSerialGC", "-Xmn8m", "-Xms24m");
+        }
+    }
+
+    @Test
+    void shouldCountCoresWhateverTheKernelsThreads() throws Exception {
+        assertThat(flags(64, "prepare")).contains("-Xmn2048m");
+        environment.put("OMP_NUM_THREADS", "1");
+        assertThat(flags(64, "pack")).contains("-XX:+UseParallelGC", "-Xmn512m");
+    }
+
+    @Test
+    void shouldFitInAHeapThatTheUserLimits() throws Exception {
+        environment.put("STEEL_JVM_FLAGS", "-Xmx128m");
+
+        assertThat(flags(64, "prepare")).contains("-Xmn64m");
+        assertThat(flags(64, "tokenize")).contains("-Xmn8m", "-Xms24m");
+    }
+}
