@@ -122,15 +122,15 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
             busy = ticks == null ? null : now.busySince(ticks);
             ticks = now;
         }
-        String memory = text(Path.of("/proc/meminfo"));
+        SystemMemory memory = SystemMemory.read();
         return new NodeFigures(
                 node,
                 clock.millis(),
                 controlNodes,
                 Runtime.getRuntime().availableProcessors(),
                 busy,
-                MachineText.memory(memory, "MemTotal"),
-                MachineText.memory(memory, "MemAvailable"),
+                memory.total(),
+                memory.available(),
                 disks(dir, runs.values()),
                 Files.exists(DEVICE) ? devices() : List.of(),
                 program.product(),

@@ -85,4 +85,29 @@ class LauncherTest {
         assertThat(flags(64, "prepare")).contains("-Xmn64m");
         assertThat(flags(64, "tokenize")).contains("-Xmn8m", "-Xms24m");
     }
+
+    @Test
+    void shouldObeyTheLimitsOfACgroupAboveItsOwn() throws Exception {
+        write("proc/self/cgroup", "0::/job/step\n");
+        write("sys/fs/cgroup/job/step/memory.max", "max\n");
+        write("sys/fs/cgroup/job/step/cpu.max", "max 100000\n");
+        write("sys/fs/cgroup/job/memory.max", (6L << 30) + "\n");
+        write("sys/fs/cgroup/job/cpu.max", "350000 100000\n");
+
+        assertThat(flags(64, "prepare")).contains("-Xmx2048m", "-Xmn128m", "-XX:MaxDirectMemorySize=5529m");
+    }
+
+    /** A container sees the host's path of its cgroup, and has that cgroup mounted as the root. */
+    @Test
+    void shouldObeyVersionOneLimitsInAContainer() throws Exception {
+        write("proc/self/cgroup", "4:memory:/docker/a1\n3:cpuset:/\n2:cpu,cpuacct:/docker/a1\n0::/\n");
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+        write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+        write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+        assertThat(flags(64, "pack")).contains("-Xmx8192m", "-Xmn512m");
+
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", (3L << 30) + "\n");
+        write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "400000\n");
+        assertThat(flags(64, "pack")).contains("-Xmx1024m", "-Xmn32m");
+    }
 }
