@@ -69,10 +69,15 @@ final class SupportCommand implements Callable<Integer> {
             bundle.add("doctor.txt", said(new DoctorCommand()));
             bundle.add("status.json", status());
             for (Path folder : folders) {
+                int before = bundle.names().size();
                 if (Files.exists(folder.resolve("recipe.resolved.yaml"))) {
                     bundle.addRun(folder.getFileName().toString(), folder);
                 } else {
                     bundle.addNode(folder);
+                }
+                if (bundle.names().size() == before) {
+                    err.println("Warning: nothing was packed from " + folder
+                            + ": check that it is the folder of a node or a run");
                 }
             }
             bundle.names().forEach(name -> err.println("  " + name));

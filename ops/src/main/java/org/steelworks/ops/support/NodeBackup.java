@@ -2,6 +2,7 @@ package org.steelworks.ops.support;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -52,16 +53,31 @@ public final class NodeBackup {
      */
     public static void write(Path node, Path file, Progress progress) throws IOException {
         Path root = node.toRealPath();
+        Path journal = journal(root);
         Path next = file.resolveSibling(file.getFileName() + ".next");
         Files.deleteIfExists(next);
         // it has the tokens
         Files.createFile(next, PosixFilePermissions.asFileAttribute(PRIVATE));
-        try (FileChannel journal = FileChannel.open(journal(root), StandardOpenOption.READ, StandardOpenOption.WRITE);
+        try {
+            pack(root, journal, next, progress);
+            try (FileChannel written = FileChannel.open(next, StandardOpenOption.WRITE)) {
+                written.force(true);
+            }
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(next);
+        }
+    }
+
+    private static void pack(Path root, Path journalFile, Path next, Progress progress) throws IOException {
+        try (FileChannel journal = FileChannel.open(journalFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
                 FileLock alone = lock(journal, root);
                 ZipOutputStream out = new ZipOutputStream(
                         Files.newOutputStream(next, StandardOpenOption.WRITE), StandardCharsets.UTF_8)) {
             out.setLevel(alone.isValid() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
-            out.putNextEntry(new ZipEntry(PLACE));
+            ZipEntry place = new ZipEntry(PLACE);
+            place.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)));
+            out.putNextEntry(place);
             out.write(root.toString().getBytes(StandardCharsets.UTF_8));
             out.closeEntry();
             long all = size(root);
@@ -83,7 +99,12 @@ public final class NodeBackup {
                         entry.setLastModifiedTime(attributes.lastModifiedTime());
                         entry.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(one)));
                         out.putNextEntry(entry);
-                        Files.copy(one, out);
+                        if (one.equals(journalFile)) {
+                            // closing any other descriptor of the journal would release the POSIX lock
+                            Channels.newInputStream(journal).transferTo(out);
+                        } else {
+                            Files.copy(one, out);
+                        }
                         out.closeEntry();
                         bytes[0] += attributes.size();
                         progress.at(bytes[0], all);
@@ -92,10 +113,6 @@ public final class NodeBackup {
                 }
             });
         }
-        try (FileChannel written = FileChannel.open(next, StandardOpenOption.WRITE)) {
-            written.force(true);
-        }
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static long size(Path root) throws IOException {
@@ -107,7 +124,7 @@ public final class NodeBackup {
     }
 
     private static Path journal(Path node) throws IOException {
-        Path journal = node.resolve(JOURNAL);
+        Path journal = NodeFolder.state(node).resolve(JOURNAL);
         if (!Files.isRegularFile(journal)) {
             throw new IOException(
                     "there is no " + JOURNAL + " in " + node
@@ -173,6 +190,9 @@ public final class NodeBackup {
                     restore(zip, entry, target);
                     bytes += entry.getSize();
                     progress.at(bytes, total);
+                } else if (entry.getComment() != null) {
+                    // the folder of a joined node is private
+                    Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(entry.getComment()));
                 }
             }
         }

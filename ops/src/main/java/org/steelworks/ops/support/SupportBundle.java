@@ -46,7 +46,8 @@ public final class SupportBundle implements Closeable {
     }
 
     /** Adds the logs and settings of a node's folder, and what its jobs wrote of themselves. */
-    public void addNode(Path dir) throws IOException {
+    public void addNode(Path node) throws IOException {
+        Path dir = NodeFolder.state(node);
         addFiles("node", dir, List.of("drained", "workers.pids", "audit.jsonl"));
         addAll("node/logs", dir.resolve("logs"));
         for (Path job : list(dir.resolve("jobs"))) {
