@@ -19,7 +19,15 @@ final class CageAdvice {
 
     private CageAdvice() {}
 
-    static String here() {
+    /** Advice for what bubblewrap printed when it failed. */
+    static String after(String failure) {
+        // --size, the newest option that the cage uses, came with 0.7.0
+        return failure.contains("Unknown option")
+                ? "bubblewrap 0.7.0 or newer is needed: check  bwrap --version  and put a newer one on the PATH"
+                : here();
+    }
+
+    private static String here() {
         return here(Path.of("/proc/sys"));
     }
 

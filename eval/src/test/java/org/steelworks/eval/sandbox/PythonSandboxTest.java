@@ -205,6 +205,18 @@ class PythonSandboxTest {
     }
 
     @Test
+    void anOldBubblewrapIsToldTheVersionNeeded() throws IOException {
+        Path old = Files.writeString(
+                folder.resolve("bwrap"), "#!/bin/sh\necho 'bwrap: Unknown option --size' >&2\nexit 1\n");
+        Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        assertThatThrownBy(() -> PythonSandbox.open(folder.toString()))
+                .hasMessageContaining("bubblewrap 0.7.0 or newer")
+                .hasMessageNotContaining("docker");
+    }
+
+    @Test
     void usersOfAContainer() {
         assertThat(PythonSandbox.isUser("65534", List.of("         0          0 4294967295")))
                 .isTrue();
