@@ -3,7 +3,14 @@ package org.steelworks.ops.join;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * What several control nodes have in common: the database of the jobs, and the folder of their runs.
@@ -21,6 +28,9 @@ public record JobStorage(
         String dir,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean copies) {
     private static final String JDBC = "jdbc:postgresql:";
+    private static final String HOST = "(?:[\\w.-]+|\\[[^\\]]+\\])(?::[0-9]+)?";
+    private static final Pattern AUTHORITY =
+            Pattern.compile("(?<user>[^:@]*)(?::(?<password>[^@]*))?@(?<hosts>" + HOST + "(?:," + HOST + ")*)");
 
     /**
      * Reads a database's address as {@code psql} takes it, or a JDBC URL.
@@ -46,18 +56,44 @@ public record JobStorage(
         if (!"postgresql".equals(uri.getScheme()) && !"postgres".equals(uri.getScheme())) {
             throw refused("is none of PostgreSQL");
         }
-        String userInfo = uri.getUserInfo();
-        if (uri.getHost() == null || userInfo == null || uri.getPath().length() < 2) {
+        // URI does not split an authority that has several hosts
+        Matcher authority = AUTHORITY.matcher(Objects.toString(uri.getRawAuthority(), ""));
+        if (!authority.matches() || uri.getPath().length() < 2) {
             throw refused("lacks a host, a user or a database");
         }
-        String[] parts = userInfo.split(":", 2);
+        String hosts = authority.group("hosts");
+        String given = authority.group("password");
         return new JobStorage(
-                JDBC + "//" + uri.getHost() + (uri.getPort() < 0 ? "" : ":" + uri.getPort()) + uri.getRawPath()
-                        + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery()),
-                parts[0],
-                parts.length > 1 ? parts[1] : password,
+                JDBC + "//" + hosts + uri.getRawPath() + query(uri.getRawQuery(), hosts.contains(",")),
+                decoded(authority.group("user")),
+                given == null ? password : decoded(given),
                 folder,
                 copies);
+    }
+
+    /** The parameters for the JDBC driver, which ignores {@code target_session_attrs}. Jobs need a server that takes writes. */
+    private static String query(String raw, boolean severalHosts) {
+        List<String> parameters = new ArrayList<>();
+        boolean primary = severalHosts;
+        for (String parameter : raw == null ? List.<String>of() : List.of(raw.split("&"))) {
+            if (!parameter.startsWith("target_session_attrs=")) {
+                parameters.add(parameter);
+            } else if (parameter.matches(".*=(any|read-write|primary)")) {
+                primary = true;
+            } else {
+                throw refused(
+                        "has a target_session_attrs other than read-write, primary or any, and jobs must be written");
+            }
+        }
+        if (primary && parameters.stream().noneMatch(parameter -> parameter.startsWith("targetServerType="))) {
+            parameters.add("targetServerType=primary");
+        }
+        return parameters.isEmpty() ? "" : "?" + String.join("&", parameters);
+    }
+
+    /** Decodes percent escapes; a plus sign stays one. */
+    private static String decoded(String raw) {
+        return URLDecoder.decode(raw.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
     /** Without the address itself, which may have a password. */

@@ -14,6 +14,9 @@ class JobStorageTest {
     @ParameterizedTest
     @CsvSource({
         "postgresql://steel:a%40b@db:5433/mill?sslmode=require, jdbc:postgresql://db:5433/mill?sslmode=require, steel, a@b",
+        "'postgresql://steel:a+b:c@db1:5432,db2:5433/mill', 'jdbc:postgresql://db1:5432,db2:5433/mill?targetServerType=primary', steel, a+b:c",
+        "'postgresql://steel@db1,db2/mill?target_session_attrs=read-write&sslmode=verify-full',"
+                + " 'jdbc:postgresql://db1,db2/mill?sslmode=verify-full&targetServerType=primary', steel, from-file",
         "postgres://steel@db/mill, jdbc:postgresql://db/mill, steel, from-file",
         "jdbc:postgresql://db/mill?user=steel, jdbc:postgresql://db/mill?user=steel, '', from-file",
     })
@@ -23,7 +26,15 @@ class JobStorageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"mysql://a:canary@db/mill", "postgresql://canary-db/mill", "postgresql://steel:canary@db", "canary db"})
+    @CsvSource({
+        "mysql://a:canary@db/mill",
+        "postgresql://canary-db/mill",
+        "postgresql://steel:canary@db",
+        "canary db",
+        "postgresql:canary",
+        "'postgresql://steel:canary@db1,/mill'",
+        "postgresql://steel:canary@db/mill?target_session_attrs=standby"
+    })
     void shouldSayHowAnAddressLooksWithoutShowingIt(String address) {
         assertThatThrownBy(() -> JobStorage.of(address, "", DIR, false))
                 .hasMessageContaining("postgresql://USER:PASSWORD@HOST:5432/DATABASE")
