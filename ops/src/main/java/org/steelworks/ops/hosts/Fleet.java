@@ -16,6 +16,9 @@ import java.util.function.Consumer;
 public final class Fleet {
     private static final int AT_ONCE = 16;
 
+    /** Begins a script whose last line of output, on either stream, tells how it ended. */
+    private static final String WITH_ERRORS = "exec 2>&1\n";
+
     private static final String CHECK =
             """
             cd "$dir/current" 2>/dev/null || { echo "there is no $dir/current: steel hosts upgrade makes it"; exit 1; }
@@ -109,7 +112,8 @@ public final class Fleet {
             String script = on
                     ? "if ( eval \"$running\" ) >/dev/null 2>&1; then echo 'runs already'; else eval \"$start\"; echo started; fi"
                     : "if ( eval \"$running\" ) >/dev/null 2>&1; then eval \"$stop\"; echo stopped; else echo 'does not run'; fi";
-            RemoteShell.Answer answer = new RemoteShell(inventory, host.getValue()).run(script, variables());
+            RemoteShell.Answer answer =
+                    new RemoteShell(inventory, host.getValue()).run(WITH_ERRORS + script, variables());
             progress.accept(host.getKey() + ": " + answer.lastLine());
             if (!answer.good()) {
                 return false;
@@ -141,7 +145,7 @@ public final class Fleet {
                 answer = shell.copy(archive, there);
             }
             if (answer.good()) {
-                answer = shell.run(UPGRADE, variables);
+                answer = shell.run(WITH_ERRORS + UPGRADE, variables);
             }
             progress.accept(host.getKey() + ": " + answer.lastLine());
             if (!answer.good()) {

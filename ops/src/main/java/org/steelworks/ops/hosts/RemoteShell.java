@@ -2,6 +2,7 @@ package org.steelworks.ops.hosts;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,11 +17,13 @@ public final class RemoteShell {
     private static final int PATIENCE_MIN = 15;
     /** Exit code of a process that was ended by signal 9. */
     private static final int KILLED = 128 + 9;
+    /** Exit code of ssh for a failure of its own. */
+    private static final int SSH_FAILED = 255;
 
     private final List<String> options;
     private final Inventory.Host host;
 
-    /** What a script said, and how it ended. */
+    /** How a script ended, and its standard output; the last line of standard error where only that explains a failure. */
     public record Answer(int exitCode, String text) {
         public boolean good() {
             return exitCode == 0;
@@ -47,7 +50,8 @@ public final class RemoteShell {
         StringBuilder text = new StringBuilder("set -e\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(quoted(value)).append('\n'));
-        return ssh("sh -s", text.append(script).append('\n').toString().getBytes(StandardCharsets.UTF_8));
+        byte[] input = text.append(script).append('\n').toString().getBytes(StandardCharsets.UTF_8);
+        return ssh("sh -s", to -> to.write(input));
     }
 
     private static String quoted(String value) {
@@ -56,44 +60,55 @@ public final class RemoteShell {
 
     /** Copies a file to a path there. */
     public Answer copy(Path file, String target) throws IOException {
-        Process process = start("cat > " + quoted(target));
-        try (var to = process.getOutputStream()) {
-            Files.copy(file, to);
-        } catch (IOException e) {
-            // what it said tells why
-        }
-        return end(process);
+        return ssh("cat > " + quoted(target), to -> Files.copy(file, to));
     }
 
-    private Answer ssh(String command, byte[] input) throws IOException {
-        Process process = start(command);
-        try (var to = process.getOutputStream()) {
-            to.write(input);
-        } catch (IOException e) {
-            // what it said tells why
-        }
-        return end(process);
+    /** Writes the standard input of a command. */
+    private interface Input {
+        void writeTo(OutputStream to) throws IOException;
     }
 
-    private Process start(String command) throws IOException {
+    private Answer ssh(String command, Input input) throws IOException {
+        // banners and warnings of ssh come on standard error, and are no part of the answer
+        Path errors = Files.createTempFile("steel-ssh", ".err");
+        try {
+            Process process = start(command, errors);
+            try (OutputStream to = process.getOutputStream()) {
+                input.writeTo(to);
+            } catch (IOException e) {
+                // what it said tells why
+            }
+            return end(process, errors);
+        } finally {
+            Files.deleteIfExists(errors);
+        }
+    }
+
+    private Process start(String command, Path errors) throws IOException {
         List<String> words = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
         words.addAll(options);
         words.addAll(List.of("--", host.address(), command));
-        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+        Process process =
+                new ProcessBuilder(words).redirectError(errors.toFile()).start();
         // ends whoever reads from it or writes to it, too
         CompletableFuture.delayedExecutor(PATIENCE_MIN, TimeUnit.MINUTES).execute(process::destroyForcibly);
         return process;
     }
 
-    private static Answer end(Process process) throws IOException {
+    private static Answer end(Process process, Path errors) throws IOException {
         try (InputStream from = process.getInputStream()) {
             String text = new String(from.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.waitFor();
             if (code == KILLED) {
                 throw new IOException("it was killed, as happens after " + PATIENCE_MIN + " min: " + text.strip());
             }
-            return new Answer(
-                    code, text.isBlank() && code != 0 ? "ssh ended with code " + code + ": try it by hand" : text);
+            if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
+                String why =
+                        new Answer(code, new String(Files.readAllBytes(errors), StandardCharsets.UTF_8)).lastLine();
+                return new Answer(
+                        code, "ssh ended with code " + code + ": " + (why.isEmpty() ? "try it by hand" : why));
+            }
+            return new Answer(code, text);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
