@@ -1,9 +1,6 @@
 package org.steelworks.data.shard;
 
-import com.github.luben.zstd.ZstdInputStream;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -14,7 +11,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
 import org.steelworks.data.input.NameRule;
 import org.steelworks.data.raw.RawFormat;
 import org.steelworks.data.raw.ReadingRules;
@@ -37,20 +33,7 @@ record InputFiles(List<Input> files, List<String> notes) {
      *
      * @param name relative to the folder it was found in, with forward slashes
      */
-    record Input(String name, Path path, long bytes) {
-
-        /** Its bytes, unpacked. {@code counted} is what is read from disk. */
-        InputStream open(CountingInput counted) throws IOException {
-            if (name.endsWith(".gz")) {
-                return new GZIPInputStream(counted, 1 << 16);
-            }
-            return name.endsWith(".zst") ? new ZstdInputStream(counted) : counted;
-        }
-
-        CountingInput openRaw() throws IOException {
-            return new CountingInput(new BufferedInputStream(Files.newInputStream(path), 1 << 16));
-        }
-    }
+    record Input(String name, Path path, long bytes) {}
 
     /** @param jsonlOnly whether other texts do not count */
     static InputFiles find(List<Path> roots, boolean jsonlOnly) throws IOException {

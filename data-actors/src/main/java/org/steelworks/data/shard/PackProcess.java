@@ -8,6 +8,7 @@ import org.steelworks.data.input.FormatScan;
 import org.steelworks.data.pack.Packer;
 import org.steelworks.data.pack.RemainderRule;
 import org.steelworks.data.raw.FieldRule;
+import org.steelworks.data.raw.RawFile;
 import org.steelworks.data.tokens.Tokenizer;
 
 /** Packs a list of files into one series of shards: all files by the corrected rules, one process's share by the original's. */
@@ -65,8 +66,8 @@ final class PackProcess {
             }
             return;
         }
-        CountingInput counted = file.openRaw();
-        try (LineReader lines = new LineReader(file.open(counted))) {
+        RawFile.Counted counted = RawFile.open(file.path(), 0);
+        try (LineReader lines = new LineReader(RawFile.unpacked(file.name(), counted))) {
             for (LineReader.Line line = lines.next(); line != null && !stopped(); line = lines.next()) {
                 row(file, line);
                 if (line.number() % REPORT_EVERY_ROWS == 0) {

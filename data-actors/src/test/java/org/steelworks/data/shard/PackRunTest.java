@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -225,6 +226,35 @@ class PackRunTest {
     }
 
     @Test
+    void shouldReportADamagedGzipMemberByTheOriginalRules() throws IOException {
+        Path file = in.resolve("a.jsonl.gz");
+        try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(file))) {
+            gz.write("{\"text\":\"a\"}\n".getBytes(StandardCharsets.UTF_8));
+        }
+        byte[] second = Files.readAllBytes(file);
+        second[0] ^= 1;
+        Files.write(file, second, StandardOpenOption.APPEND);
+
+        assertThatThrownBy(() -> PackRun.run(byOriginalRules(), p -> {}))
+                .hasMessageContaining("a.jsonl.gz: cannot be read");
+    }
+
+    @Test
+    void shouldReadZstdWithALongWindowByTheOriginalRules() throws IOException {
+        Path file = in.resolve("a.jsonl.zst");
+        try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(file))) {
+            zst.write("{\"text\":\"abcdefgh\"}\n".getBytes(StandardCharsets.UTF_8));
+            zst.flush();
+        }
+        byte[] frame = Files.readAllBytes(file);
+        // the window descriptor of RFC 8878: 2^(10 + 18) bytes, twice what a decoder accepts by default
+        frame[5] = (byte) (18 << 3);
+        Files.write(file, frame);
+
+        assertThat(PackRun.run(byOriginalRules(), p -> {}).documents()).isEqualTo(1);
+    }
+
+    @Test
     void shouldPublishNothingWhenAnInputIsDamaged() throws IOException {
         rows("a.jsonl", "abc");
         Files.writeString(in.resolve("b.jsonl.gz"), "this is no gzip file");
@@ -264,6 +294,11 @@ class PackRunTest {
     private Map<String, String> packedAgain() throws IOException {
         PackRun.run(spec("out", 4, 1), p -> {});
         return contents("out");
+    }
+
+    private PackSpec byOriginalRules() {
+        return new PackSpec(
+                List.of(in), tokenizer, folder.resolve("out"), 4, 1, new PackRules.Original(SourceSet.SKY, 1, 1), 2);
     }
 
     private PackSpec spec(String out, int block, int blocksPerShard) {
