@@ -31,6 +31,10 @@ final class MachineCheck {
                     + "  PYTORCH_FLAVOR=cu128,  and have  libcudart.so  in LD_LIBRARY_PATH: a link to the package's"
                     + " libcudart.so.12 (docs/gpu.md)";
 
+    static final String LIBTORCH_ADVICE =
+            "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
+                    + " folder of PyTorch 2.7.1, and PYTORCH_FLAVOR=cpu";
+
     private MachineCheck() {}
 
     static List<Finding> all() throws IOException {
@@ -121,12 +125,7 @@ final class MachineCheck {
                             + ", processor kernels for " + facts.get("cpu.capability"),
                     "");
         } catch (RuntimeException | LinkageError e) {
-            return new Finding(
-                    "libtorch",
-                    Finding.State.MISSING,
-                    "cannot be loaded: " + rootCause(e),
-                    "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
-                            + " folder of PyTorch 2.7.1");
+            return new Finding("libtorch", Finding.State.MISSING, "cannot be loaded: " + rootCause(e), LIBTORCH_ADVICE);
         }
     }
 
