@@ -84,7 +84,9 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
                 .append(trust)
                 .append(")\n");
         if (tokenizer) {
-            text.append("tokenizer = AutoTokenizer.from_pretrained(\"PATH\")\n");
+            text.append("tokenizer = AutoTokenizer.from_pretrained(\"PATH\"")
+                    .append(trust)
+                    .append(")\n");
         }
         text.append("```\n");
     }

@@ -1,0 +1,27 @@
+package org.steelworks.checkpoint.huggingface;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.steelworks.checkpoint.testkit.SampleState;
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.DType;
+
+class ModelCardTest {
+    /** AutoTokenizer reads config.json too, and asks before it runs the code that the file names. */
+    @Test
+    void shouldTrustTheModellingFileForTheTokenizerToo() {
+        ModelSpec steel = SampleState.TINY.toBuilder()
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V1, MlpKind.RAW, 8, 2, 2, 1))
+                .build();
+
+        String card = new ModelCard("tiny", List.of(), List.of()).text(steel, DType.F32, true);
+
+        assertThat(card)
+                .contains("| model type | steel |", "AutoTokenizer.from_pretrained(\"PATH\", trust_remote_code=True)");
+    }
+}
