@@ -3,7 +3,6 @@ package org.steelworks.ops.cli;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.typesafe.config.Config;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -15,6 +14,7 @@ import java.util.concurrent.Callable;
 import org.steelworks.ops.doctor.Finding;
 import org.steelworks.ops.doctor.JoinCheck;
 import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.join.LocalSettings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -87,7 +87,7 @@ final class DoctorCommand implements Callable<Integer> {
     }
 
     private List<Finding> joining(JoinBundle file) throws IOException {
-        Config local = NodeCommand.localSettings(configFile);
+        LocalSettings local = NodeCommand.localSettings(configFile);
         boolean control = file.roles().contains("control");
         int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
         List<Finding> findings = new ArrayList<>(control ? MachineCheck.all() : MachineCheck.worker());

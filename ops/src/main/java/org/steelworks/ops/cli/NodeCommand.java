@@ -1,7 +1,5 @@
 package org.steelworks.ops.cli;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -13,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.join.LocalSettings;
 import org.steelworks.ops.process.CudaDevices;
 import org.steelworks.ops.wiring.EndSignals;
 import org.steelworks.ops.wiring.JoinedNode;
@@ -96,7 +95,7 @@ final class NodeCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--workers, --dir and --https go with --join; with --config F they are keys of F");
         }
-        Config local = joinFile == null ? ConfigFactory.empty() : localSettings(configFile);
+        LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile);
         Path file = joinFile == null ? existing(configFile) : unpacked(JoinBundle.read(joinFile));
         NodeFile settings;
         try {
@@ -120,9 +119,9 @@ final class NodeCommand implements Callable<Integer> {
     }
 
     /** The settings of {@code --config} beside {@code --join}; empty for a null file. */
-    static Config localSettings(Path file) {
+    static LocalSettings localSettings(Path file) {
         try {
-            return file == null ? ConfigFactory.empty() : NodeFile.local(existing(file));
+            return file == null ? LocalSettings.NONE : NodeFile.local(existing(file));
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }

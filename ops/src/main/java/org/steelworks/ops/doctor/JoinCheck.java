@@ -1,6 +1,5 @@
 package org.steelworks.ops.doctor;
 
-import com.typesafe.config.Config;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +19,7 @@ import org.steelworks.core.aeron.StreamPlan;
 import org.steelworks.ops.join.HostPlace;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.JoinKeys;
+import org.steelworks.ops.join.LocalSettings;
 
 /** Looks at a machine that is about to join a cluster with a file. Blocks, at most some 11 s for each control node. */
 public final class JoinCheck {
@@ -34,7 +34,8 @@ public final class JoinCheck {
      * @param workers that the node would have
      * @param local settings that the node would add to those of the file
      */
-    public static List<Finding> of(JoinBundle bundle, int workers, Config local, Clock clock) throws IOException {
+    public static List<Finding> of(JoinBundle bundle, int workers, LocalSettings local, Clock clock)
+            throws IOException {
         JoinKeys keys = JoinKeys.of(bundle);
         HostPlace place = HostPlace.of(bundle.host());
         AeronSettings aeron = DoctorSettings.aeron(local);

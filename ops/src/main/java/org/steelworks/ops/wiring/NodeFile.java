@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.ops.join.HostRule;
+import org.steelworks.ops.join.LocalSettings;
 
 /**
  * The settings of one node of a cluster, in a file over the {@code reference.conf} of the modules. Strict: a key that is
@@ -43,7 +44,7 @@ public final class NodeFile {
      * @throws IllegalArgumentException naming file, line and key
      */
     public static NodeFile read(Path file) {
-        return read(file, ConfigFactory.empty());
+        return read(file, LocalSettings.NONE);
     }
 
     /**
@@ -51,12 +52,12 @@ public final class NodeFile {
      *
      * @param local from {@link #local}; a key that {@code file} sets too is refused
      */
-    public static NodeFile read(Path file, Config local) {
+    public static NodeFile read(Path file, LocalSettings local) {
         try {
             Config reference = ConfigFactory.defaultReference();
             Config written = parse(file);
-            refuseRepeated(written, local);
-            Config given = written.withFallback(local);
+            refuseRepeated(written, local.values());
+            Config given = written.withFallback(local.values());
             for (String key : NEEDED) {
                 if (!given.hasPath(key)) {
                     throw new IllegalArgumentException(
@@ -85,11 +86,11 @@ public final class NodeFile {
      *
      * @throws IllegalArgumentException naming file, line and key
      */
-    public static Config local(Path file) {
+    public static LocalSettings local(Path file) {
         try {
             Config local = parse(file).resolve();
             local.withFallback(ConfigFactory.load()).checkValid(ConfigFactory.defaultReference(), "steel");
-            return local;
+            return new LocalSettings(local);
         } catch (ConfigException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
