@@ -174,3 +174,14 @@ def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor
 def last_rows(self: __torch__.Kernels, h_BSD: Tensor) -> Tensor:
   S = torch.size(h_BSD, 1)
   return torch.clone(torch.slice(h_BSD, 1, S - 1, S), memory_format=0)
+
+# Some of the B * S rows as one sequence: [B, S, D] -> [1, K, D].
+def take_rows(self: __torch__.Kernels, h_BSD: Tensor, index_K: Tensor) -> Tensor:
+  return torch.unsqueeze(torch.index_select(torch.view(h_BSD, [-1, torch.size(h_BSD, -1)]), 0, index_K), 0)
+
+# The gradient of take_rows: zero but for the rows that were taken. No row is taken twice.
+def take_rows_backward(self: __torch__.Kernels, gradient_1KD: Tensor, index_K: Tensor, h_BSD: Tensor) -> Tensor:
+  D = torch.size(h_BSD, -1)
+  gradient_BSD = torch.zeros_like(h_BSD, dtype=ops.prim.dtype(gradient_1KD))
+  torch.index_copy_(torch.view(gradient_BSD, [-1, D]), 0, index_K, torch.view(gradient_1KD, [-1, D]))
+  return gradient_BSD

@@ -3,6 +3,7 @@ package org.steelworks.gpu.network;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -27,6 +28,14 @@ final class Head {
     static int chunkRows(int vocabulary) {
         int rows = CHUNK_ELEMENTS / vocabulary / LEAST_ROWS * LEAST_ROWS;
         return Math.max(LEAST_ROWS, Math.min(MOST_ROWS, rows));
+    }
+
+    /**
+     * Whether SFT computes logits only for the tokens that it learns. That changes the rounding, so Qwen2 and Steel-LLM models
+     * compute all of them: their stored runs have to resume to the same bits.
+     */
+    static boolean skipsUnlearnt(ModelSpec spec) {
+        return spec.feedForward().isSwiGlu() && !spec.family().equals(ModelSpec.QWEN2);
     }
 
     /** What a loss is taken of. */
@@ -109,6 +118,32 @@ final class Head {
             DeviceTensor back = library.kernel("head_norm_backward")
                     .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
             return new Result(HostCopy.scalar(sum), back);
+        }
+    }
+
+    /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
+    Result forwardBackwardOfLearnt(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean adding) {
+        int[] learnt = IntStream.range(0, batch.positions())
+                .filter(position -> batch.target(position) != pass.loss.ignoreIndex())
+                .toArray();
+        ByteBuffer positions = AlignedBuffers.allocate(DType.I64, learnt.length);
+        ByteBuffer targets = AlignedBuffers.allocate(DType.I64, learnt.length);
+        for (int position : learnt) {
+            positions.putLong(position);
+            targets.putLong(batch.target(position));
+        }
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor index = scope.own(library.input(positions.flip(), DType.I64, learnt.length));
+            Pass taken = new Pass(
+                    pass.weights,
+                    scope.own(library.kernel("take_rows").call(pass.h, index)),
+                    scope.own(library.input(targets.flip(), DType.I64, 1, learnt.length)),
+                    pass.loss,
+                    pass.cancellation);
+            Result result = forwardBackward(taken, rowFactor, sums, adding);
+            return new Result(
+                    result.lossSum(),
+                    library.kernel("take_rows_backward").call(scope.own(result.gradient()), index, pass.h));
         }
     }
 

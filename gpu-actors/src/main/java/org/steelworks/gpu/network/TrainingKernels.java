@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 
 /** The kernels that the weights of a run depend on: those of its steps and validations, not those that only serve other ends. */
 public final class TrainingKernels {
@@ -56,6 +57,9 @@ public final class TrainingKernels {
                                     "layer_cached");
                         default -> List.of("apart_forward", "apart_backward");
                     });
+        }
+        if (objective != null && objective.kind() == RunKind.SFT && Head.skipsUnlearnt(model)) {
+            kernels.addAll(List.of("take_rows", "take_rows_backward"));
         }
         return kernels;
     }

@@ -46,7 +46,11 @@ final class TrainingPass implements AutoCloseable {
         return run(batch, listener, (h, wanted) -> {
             Head.Pass pass = new Head.Pass(weights, h, wanted, loss, cancellation);
             double rowFactor = loss.rowFactor(targets, target.factor());
-            Head.Result result = network.head.forwardBackward(pass, rowFactor, target.sums(), target.adding());
+            boolean skips =
+                    loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0 && Head.skipsUnlearnt(network.spec);
+            Head.Result result = skips
+                    ? network.head.forwardBackwardOfLearnt(pass, batch, rowFactor, target.sums(), target.adding())
+                    : network.head.forwardBackward(pass, rowFactor, target.sums(), target.adding());
             double value = loss.value(result.lossSum(), targets);
             return new Ended(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
         });
