@@ -335,7 +335,7 @@ final class PlanCommand implements Callable<Integer> {
                 "pace",
                 String.format(
                         Locale.ROOT,
-                        "about %,.0f tokens/s, %s a step (guessed from steps of one and two layers on this machine)",
+                        "about %,.0f tokens/s, %s a step (guessed from steps of a few layers on this machine)",
                         pace.path("tokens_per_second").asDouble(),
                         duration(pace.path("step_seconds").asDouble())));
         double overhead = pace.path("overhead_seconds").asDouble();

@@ -2,9 +2,11 @@ package org.steelworks.ops.wiring;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -24,24 +26,31 @@ import org.steelworks.ops.process.CudaDevices;
 import org.steelworks.ops.replay.RunStateSource;
 import org.steelworks.ops.tuning.Workload;
 
-/** Trains models of a run's shape but of one or two layers for a few steps, on random tokens, to see how fast this machine is. */
+/** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
 public final class PaceProbe {
-    /** Steps of a model; the fastest counts, so that a busy moment does not. */
+    /** Steps of a model. The first one warms up, and the median of the others counts. */
     private static final int STEPS = 4;
+    /** One layer's time is a small difference of two measurements, so the deeper model has as many layers as are cheap. */
+    private static final int MAX_LAYERS = 6;
+
+    private static final long MAX_LAYER_PARAMETERS = 20_000_000;
 
     private static final long SEED = 1;
 
     private PaceProbe() {}
 
-    /** Takes a few seconds and the memory of two layers. */
+    /** Takes a few seconds and the memory of a few layers. */
     public static Times measure(RunSpec run, Shape shape) {
         try (DeviceThread device =
                 DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
             return device.call("measure steps", () -> {
                 try (KernelLibrary library = KernelLibrary.open()) {
+                    int layers = deepLayers(run.model().spec());
+                    double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+                    double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
                     return new Times(
-                            seconds(library, run, shape, 1, shape.smallVocab(), 1),
-                            seconds(library, run, shape, 2, shape.smallVocab(), 1),
+                            one,
+                            one + (deep - one) / (layers - 1),
                             seconds(library, run, shape, 1, shape.largeVocab(), 1),
                             seconds(library, run, shape, 1, shape.smallVocab(), 2));
                 } catch (IOException e) {
@@ -49,6 +58,12 @@ public final class PaceProbe {
                 }
             });
         }
+    }
+
+    private static int deepLayers(ModelSpec model) {
+        long cheap = 1
+                + MAX_LAYER_PARAMETERS / ParameterTable.of(model.withSize(1, 1)).elements();
+        return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
     }
 
     private static double seconds(KernelLibrary library, RunSpec run, Shape shape, int layers, int vocab, int leaves)
@@ -63,13 +78,14 @@ public final class PaceProbe {
             TrainStep step = new TrainStep(
                     device, RunScience.of(setup, device.memory().buckets().size()));
             step.load(Base.initial());
-            long best = Long.MAX_VALUE;
+            long[] tookNs = new long[STEPS];
             for (int i = 0; i < STEPS; i++) {
                 long beganNs = System.nanoTime();
                 step.run(i + 1L, i, leaf -> tokens);
-                best = Math.min(best, System.nanoTime() - beganNs);
+                tookNs[i] = System.nanoTime() - beganNs;
             }
-            return best / 1e9;
+            Arrays.sort(tookNs, 1, STEPS);
+            return tookNs[STEPS / 2] / 1e9;
         }
     }
 
