@@ -78,7 +78,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             double share,
             Validation validated) {
         double small = parameters(model, 1, shape.smallVocab());
-        double leaf = Math.max(0, times.twoLeaves() - times.one());
+        // on a busy machine two leaves may be measured as faster than one
+        double leaf = Math.max(times.one() / 100, times.twoLeaves() - times.one());
         double parameter = Math.max(0, times.one() - leaf) / small;
         double layer =
                 rest(times.twoLayers() - times.one(), parameter * (parameters(model, 2, shape.smallVocab()) - small));
