@@ -1,5 +1,5 @@
 # steel-text without the harm that it does to chat markers, to Chinese text and to what people write. Each deviation has its
-# reason beside it; what careful: true leaves out is in docs/operators.md.
+# reason beside it; what careful: true leaves out is in docs/reference/operators.md.
 process:
   - chinese_convert_mapper:
       mode: t2s

@@ -1,5 +1,5 @@
 # steel-text with the perplexity filter, as published. It needs zh.sp.model and zh.arpa.bin (or an ARPA file) of yours: see
-# docs/operators.md.
+# docs/reference/operators.md.
 process:
   - chinese_convert_mapper:
       mode: t2s

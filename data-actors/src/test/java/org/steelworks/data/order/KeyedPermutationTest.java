@@ -51,7 +51,7 @@ class KeyedPermutationTest {
 
     @Test
     void shouldKeepItsDocumentedValues() {
-        // Computed with the Python transcription in docs/sample-order.md.
+        // Computed with the Python transcription in docs/internals/sample-order.md.
         assertThat(table(16, 3407, 0, 0)).containsExactly(EXPECTED_16);
         assertThat(new KeyedPermutation(217_500_000_000L, 3407, 1, 2).at(123_456_789_012L))
                 .isEqualTo(EXPECTED_LARGE);

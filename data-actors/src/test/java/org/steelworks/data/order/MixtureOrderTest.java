@@ -29,7 +29,7 @@ class MixtureOrderTest {
     void shouldKeepTheOrderOfOneSet() {
         DataLedger one = ledger(List.of(1L), 16);
         assertThat(samples(SampleOrder.permuted(SEED, one), 0, 16))
-                .as("the vector of docs/sample-order.md")
+                .as("the vector of docs/internals/sample-order.md")
                 .containsExactly(9L, 5L, 3L, 7L, 6L, 4L, 8L, 12L, 15L, 10L, 13L, 14L, 11L, 2L, 0L, 1L);
         assertThat(samples(SampleOrder.original(SEED, one), 0, 16))
                 .as("NumPy's permutation")

@@ -107,7 +107,7 @@ final class DataCommand implements Runnable {
         if (!view.refusal().isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "a run refuses these examples: " + view.refusal() + "; see docs/example-formats.md");
+                    "a run refuses these examples: " + view.refusal() + "; see docs/reference/example-formats.md");
         }
         return 0;
     }

@@ -29,7 +29,7 @@ final class MachineCheck {
     private static final String CUDA_ADVICE =
             "install PyTorch 2.7.1 for CUDA 12.8, set  PYTORCH_LIBRARY_PATH  to its torch/lib folder and"
                     + "  PYTORCH_FLAVOR=cu128,  and have  libcudart.so  in LD_LIBRARY_PATH: a link to the package's"
-                    + " libcudart.so.12 (docs/gpu.md)";
+                    + " libcudart.so.12 (docs/guides/gpu.md)";
 
     static final String LIBTORCH_ADVICE =
             "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Follows every kernel on a CUDA device that is not there: shapes, types and places of all tensors, no values.
 
-    python docs/check_cuda_kernels.py
+    python tools/check_cuda_kernels.py
 
 Needs PyTorch 2.7 built for CUDA, but no device: its fake tensors know for each operator what it accepts and returns. What is
 found: operators that a CUDA build lacks, tensors on the wrong side, wrong types and shapes. What is not: wrong numbers, the

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Loads an exported model folder in transformers and compares its logits with given ones.
 
-    python docs/check_export.py FOLDER IO.safetensors [--tolerance 1e-5] [--trust-remote-code]
+    python tools/check_export.py FOLDER IO.safetensors [--tolerance 1e-5] [--trust-remote-code]
 
 IO.safetensors holds `input_ids` [B, S] and `logits` [B, S, V] in float32. The comparison is in float32 on one thread, with
 eager or SDPA attention as transformers chooses. Exit code 0 where every logit is within the tolerance, 1 where not.
