@@ -14,7 +14,7 @@ import org.steelworks.core.id.JobId;
  * @param params values of the path's {@code {name}} parts
  * @param query parameters; the first of a name counts
  * @param principal who asks; null for public endpoints
- * @param body the whole body of writing requests, empty for others
+ * @param body the whole body of writing requests, empty for others and for streamed endpoints
  */
 public record Call(
         HttpRequest request,

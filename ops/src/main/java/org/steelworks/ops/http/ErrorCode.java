@@ -17,7 +17,12 @@ public enum ErrorCode {
     NO_SUCH_WORKER("STEEL-3013", 404, "No such worker or node"),
     WORKER_REFUSED("STEEL-3014", 409, "Workers refuse it"),
     FILES_MISSING("STEEL-3015", 422, "Files of the recipe are missing"),
-    NO_SUCH_CHANGE("STEEL-3016", 404, "No such change");
+    NO_SUCH_CHANGE("STEEL-3016", 404, "No such change"),
+    NO_SUCH_UPLOAD("STEEL-3030", 404, "No such upload"),
+    UPLOAD_QUOTA("STEEL-3031", 413, "Upload quota exceeded"),
+    DISK_FULL("STEEL-3032", 507, "No space for the upload"),
+    WRONG_CONTENT("STEEL-3033", 422, "The content does not match its hash"),
+    UPLOAD_CONFLICT("STEEL-3034", 409, "The upload's state forbids it");
 
     private final String number;
     private final int status;

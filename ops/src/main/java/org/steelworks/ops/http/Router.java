@@ -18,6 +18,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.apache.pekko.http.scaladsl.model.EntityStreamException;
 import org.apache.pekko.http.scaladsl.model.EntityStreamSizeException;
 import org.apache.pekko.http.scaladsl.model.IllegalUriException;
@@ -159,6 +160,11 @@ public final class Router {
         request.getUri().query().toList().forEach(pair -> query.putIfAbsent(pair.first(), pair.second()));
         if (endpoint.method().equals("GET")) {
             request.discardEntityBytes(materializer);
+            return endpoint.handler().handle(new Call(request, params, query, principal, id, new byte[0]));
+        }
+        if (endpoint.streamed()) {
+            request.getHeader(TimeoutAccess.class)
+                    .ifPresent(limit -> limit.timeoutAccess().updateTimeout(scala.concurrent.duration.Duration.Inf()));
             return endpoint.handler().handle(new Call(request, params, query, principal, id, new byte[0]));
         }
         return request.entity()
