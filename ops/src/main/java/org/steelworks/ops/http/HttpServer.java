@@ -12,9 +12,12 @@ import org.apache.pekko.http.javadsl.ConnectionContext;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.ServerBuilder;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import org.apache.pekko.io.Inet;
 import org.apache.pekko.io.TcpSO;
+import org.apache.pekko.japi.function.Function;
 import scala.concurrent.duration.FiniteDuration;
 
 /** A bound HTTP server. */
@@ -45,7 +48,10 @@ public final class HttpServer {
     }
 
     /** Binds; fails with the address in the message where that is not to be had. It ends with the actor system. */
-    public static CompletionStage<HttpServer> bind(ActorSystem<?> system, HttpSettings settings, Router router) {
+    public static CompletionStage<HttpServer> bind(
+            ActorSystem<?> system,
+            HttpSettings settings,
+            Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
         ServerSettings server = discreet(system);
         List<Inet.SocketOption> options = new ArrayList<>();
         server.getSocketOptions().forEach(options::add);
@@ -62,7 +68,7 @@ public final class HttpServer {
             builder = builder.enableHttps(
                     ConnectionContext.httpsServer(settings.tls().get()));
         }
-        return builder.bind(router::handle)
+        return builder.bind(handler)
                 .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(CLOSE_AFTER, system), settings));
     }
 

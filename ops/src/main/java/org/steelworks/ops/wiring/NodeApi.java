@@ -126,7 +126,7 @@ final class NodeApi {
                 dashboard::problemPage,
                 Long.toString(System.currentTimeMillis(), Character.MAX_RADIX),
                 audit);
-        return HttpServer.bind(system, http, router).handle((server, failure) -> {
+        return HttpServer.bind(system, http, router::handle).handle((server, failure) -> {
             if (failure != null) {
                 throw unbound(http, failure instanceof CompletionException ? failure.getCause() : failure);
             }

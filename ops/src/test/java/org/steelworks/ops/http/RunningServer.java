@@ -45,7 +45,10 @@ import org.steelworks.ops.dashboard.Dashboard;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.StatusBoard;
 
-/** A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. */
+/**
+ * A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. Closing it fails if
+ * any API response, to whichever client, differed from {@code openapi.json}.
+ */
 public final class RunningServer implements AutoCloseable {
     public static final String RECIPE =
             """
@@ -59,6 +62,7 @@ public final class RunningServer implements AutoCloseable {
 
     private final ActorTestKit kit;
     private final HttpServer server;
+    private final CheckedResponses responses = new CheckedResponses();
     private final HttpClient client = HttpClient.newHttpClient();
     public final Path folder;
     public final Tokens tokens;
@@ -135,7 +139,7 @@ public final class RunningServer implements AutoCloseable {
                 dashboard::problemPage,
                 "test",
                 new AuditLog(folder, Clock.systemUTC()));
-        server = HttpServer.bind(kit.system(), settings, router)
+        server = HttpServer.bind(kit.system(), settings, responses.checking(router::handle))
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
     }
@@ -210,5 +214,6 @@ public final class RunningServer implements AutoCloseable {
     @Override
     public void close() {
         kit.shutdownTestKit();
+        responses.assertDocumented();
     }
 }
