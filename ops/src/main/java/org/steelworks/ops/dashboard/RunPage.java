@@ -212,6 +212,7 @@ final class RunPage {
         html.open("p", "class", "actions");
         actions();
         html.element("a", words.say("action.log"), "href", path() + "/logs", "class", "button");
+        DownloadButton.render(html, words, job);
         html.close("p").close("section");
     }
 
