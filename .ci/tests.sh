@@ -54,6 +54,12 @@ ensure_postgresql() {
     [ "$installed" -eq 0 ] || fail "installing PostgreSQL failed, see $state/postgresql.log; $advice"
 }
 
+# ensure_program PROGRAM PACKAGE PURPOSE
+ensure_program() {
+    command -v "$1" >/dev/null 2>&1 && return
+    install_package "$2" "the tests of $3 need $2" || fail "installing $2 failed, see $state/$2.log; $advice"
+}
+
 # .ci/lint installs its tools into a virtual environment.
 ensure_venv() {
     python3 -c 'import ensurepip, venv' 2>/dev/null && return
@@ -141,6 +147,9 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
         ensure_ssh
     fi
     [ "$mode" != all ] || ensure_venv
+    if [ "$mode" = long ]; then
+        ensure_program nft nftables "address translation"
+    fi
     # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
     mkdir -p "$state"

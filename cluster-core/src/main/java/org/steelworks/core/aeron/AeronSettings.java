@@ -27,6 +27,7 @@ import org.agrona.concurrent.IdleStrategy;
  * @param forceUdp no shared memory between processes of one machine
  * @param keyFile with the secret of what goes between machines, or null
  * @param shareMemory processes of one machine may read one another's gradients in shared memory
+ * @param bind {@code steel.node.bind}: where UDP inboxes listen; empty for the address that they advertise
  */
 public record AeronSettings(
         Path folder,
@@ -47,7 +48,8 @@ public record AeronSettings(
         int partialItems,
         boolean forceUdp,
         Path keyFile,
-        boolean shareMemory) {
+        boolean shareMemory,
+        String bind) {
     private static final int SMALLEST_TERM = 64 << 10;
     private static final int LARGEST_MTU = 65_504;
     private static final int SMALLEST_MTU = 256;
@@ -104,7 +106,8 @@ public record AeronSettings(
                 aeron.getInt("partial-items"),
                 aeron.getBoolean("force-udp"),
                 aeron.getString("key-file").isEmpty() ? null : Path.of(aeron.getString("key-file")),
-                aeron.getBoolean("share-memory"));
+                aeron.getBoolean("share-memory"),
+                root.getString("steel.node.bind"));
     }
 
     /** A new strategy that sleeps the longer the longer it has been idle, and at most {@link #idleParkNs}. */

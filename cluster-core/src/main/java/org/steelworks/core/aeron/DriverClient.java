@@ -66,7 +66,7 @@ final class DriverClient {
         List<Subscription> inbox = new ArrayList<>();
         inbox.add(subscribe("aeron:ipc"));
         if (!context.inbox().udp().isEmpty()) {
-            inbox.add(subscribe("aeron:udp?endpoint=" + context.inbox().udp()));
+            inbox.add(subscribe("aeron:udp?endpoint=" + local(context.inbox().udp())));
         }
         return inbox;
     }
@@ -78,7 +78,22 @@ final class DriverClient {
             return asked;
         }
         Subscription udp = inbox.get(inbox.size() - 1);
-        return new Endpoint(asked.machine(), asked.stream(), await("bind " + asked.udp(), udp::resolvedEndpoint));
+        String bound = await("bind " + local(asked.udp()), udp::resolvedEndpoint);
+        String advertised = context.settings().bind().isEmpty()
+                ? bound
+                : asked.udp().substring(0, asked.udp().lastIndexOf(':')) + portOf(bound);
+        return new Endpoint(asked.machine(), asked.stream(), advertised);
+    }
+
+    /** Where to listen for what is sent to an advertised {@code host:port}. */
+    private String local(String advertised) {
+        String bind = context.settings().bind();
+        return bind.isEmpty() ? advertised : bind + portOf(advertised);
+    }
+
+    /** The port of {@code host:port}, with its colon. */
+    private static String portOf(String address) {
+        return address.substring(address.lastIndexOf(':'));
     }
 
     void close() {

@@ -25,7 +25,7 @@ public final class ControlLink {
     public static Map<String, Object> transport(Config tls, String host) {
         String keyStore = tls.getString("key-store");
         if (keyStore.isEmpty()) {
-            if (!isLoopback(host)) {
+            if (!isLoopback("steel.node.host", host)) {
                 throw new IllegalArgumentException("steel.node.host is " + host
                         + " and steel.cluster.tls.key-store is empty: beyond loopback nodes speak TLS only");
             }
@@ -41,6 +41,7 @@ public final class ControlLink {
         String engine = "pekko.remote.artery.ssl.config-ssl-engine.";
         Map<String, Object> values = new HashMap<>();
         values.put("pekko.remote.artery.transport", "tls-tcp");
+        values.put("pekko.remote.artery.ssl.ssl-engine-provider", LinkTls.class.getName());
         values.put(engine + "key-store", keyStore);
         values.put(engine + "key-store-password", password);
         values.put(engine + "key-password", password);
@@ -53,11 +54,22 @@ public final class ControlLink {
         return values;
     }
 
-    private static boolean isLoopback(String host) {
+    /** The Pekko settings for {@code steel.node.bind}, which may be empty. */
+    static Map<String, Object> binding(Config tls, String bind) {
+        if (!bind.isEmpty()
+                && !isLoopback(NodeSettings.BIND, bind)
+                && tls.getString("key-store").isEmpty()) {
+            throw new IllegalArgumentException(NodeSettings.BIND + " is " + bind
+                    + " and steel.cluster.tls.key-store is empty: beyond loopback nodes speak TLS only");
+        }
+        return Map.of("pekko.remote.artery.bind.hostname", bind);
+    }
+
+    private static boolean isLoopback(String key, String host) {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException("steel.node.host is " + host + ", which has no address", e);
+            throw new IllegalArgumentException(key + " is " + host + ", which has no address", e);
         }
     }
 }

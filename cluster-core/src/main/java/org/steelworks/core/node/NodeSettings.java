@@ -40,6 +40,9 @@ public record NodeSettings(
         JobSettings jobs,
         Pekko pekko) {
 
+    /** The setting of the local address to listen at; empty means the advertised one. */
+    public static final String BIND = "steel.node.bind";
+
     private static final Set<String> KNOWN_ROLES = Set.of("control", "data", "gpu");
     /** How many control nodes a cluster needs to begin, and to go on once others were given up. */
     static final String QUORUM = "pekko.cluster.role.control.min-nr-of-members";
@@ -96,6 +99,7 @@ public record NodeSettings(
             allRoles.add(JOURNAL_ROLE + (jobs.database().shared() ? "shared" : name));
         }
         Map<String, Object> derived = derived(cluster, host, port, seeds, allRoles);
+        derived.putAll(ControlLink.binding(cluster.getConfig("tls"), root.getString(BIND)));
         Config pekko = ConfigFactory.parseMap(derived, "steel.node and steel.cluster")
                 .withFallback(jobs.pekkoConfig())
                 .withFallback(ConfigFactory.parseResources("steel-node.conf"))

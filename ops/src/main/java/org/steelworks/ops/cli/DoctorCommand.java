@@ -54,6 +54,12 @@ final class DoctorCommand implements Callable<Integer> {
     @Option(names = "--config", paramLabel = "F", description = "With --join: settings that the node will add (HOCON).")
     private Path configFile;
 
+    @Option(
+            names = "--bind",
+            paramLabel = "ADDRESS",
+            description = "With --join: local address that the node will listen at.")
+    private String bind;
+
     @Override
     public Integer call() throws IOException {
         if (bundle == null && workers != null) {
@@ -61,6 +67,9 @@ final class DoctorCommand implements Callable<Integer> {
         }
         if (bundle == null && configFile != null) {
             throw new CommandFailure(CommandFailure.USAGE, "--config goes with --join BUNDLE");
+        }
+        if (bundle == null && bind != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--bind goes with --join BUNDLE");
         }
         if (workers != null) {
             UpCommand.check("--workers", workers, 0, 1022);
@@ -87,7 +96,7 @@ final class DoctorCommand implements Callable<Integer> {
     }
 
     private List<Finding> joining(JoinBundle file) throws IOException {
-        LocalSettings local = NodeCommand.localSettings(configFile);
+        LocalSettings local = NodeCommand.localSettings(configFile, bind);
         boolean control = file.roles().contains("control");
         int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
         List<Finding> findings = new ArrayList<>(control ? MachineCheck.all() : MachineCheck.worker());

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.steelworks.ops.join.BindAddress;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.LocalSettings;
 import org.steelworks.ops.process.CudaDevices;
@@ -72,6 +73,13 @@ final class NodeCommand implements Callable<Integer> {
     private Path dir;
 
     @Option(
+            names = "--bind",
+            paramLabel = "ADDRESS",
+            description = "With --join: local address to listen at if other machines reach this one through NAT or"
+                    + " published container ports; 0.0.0.0 means all (default: the address in the join file).")
+    private String bind;
+
+    @Option(
             names = "--https",
             description = "With --join, on the control node: API and dashboard answer other machines, too, by HTTPS.")
     private boolean https;
@@ -95,8 +103,12 @@ final class NodeCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--workers, --dir and --https go with --join; with --config F they are keys of F");
         }
-        LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile);
-        Path file = joinFile == null ? existing(configFile) : unpacked(JoinBundle.read(joinFile));
+        if (joinFile == null && bind != null) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--bind goes with --join; with --config F alone, set steel.node.bind in F");
+        }
+        LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
+        Path file = joinFile == null ? existing(configFile) : unpacked(JoinBundle.read(joinFile), local);
         NodeFile settings;
         try {
             settings = NodeFile.read(file, local);
@@ -118,21 +130,29 @@ final class NodeCommand implements Callable<Integer> {
         return file;
     }
 
-    /** The settings of {@code --config} beside {@code --join}; empty for a null file. */
-    static LocalSettings localSettings(Path file) {
+    /** The settings of {@code --config} and {@code --bind} beside {@code --join}; either may be null. */
+    static LocalSettings localSettings(Path file, String bind) throws IOException {
+        LocalSettings local;
         try {
-            return file == null ? LocalSettings.NONE : NodeFile.local(existing(file));
+            local = (file == null ? LocalSettings.NONE : NodeFile.local(existing(file))).withBind(bind);
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
         }
+        String refusal = BindAddress.refusal(local.bind());
+        if (!refusal.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, (bind == null ? "steel.node.bind: " : "--bind: ") + refusal);
+        }
+        return local;
     }
 
-    private Path unpacked(JoinBundle bundle) throws IOException {
-        String refusal = bundle.refusal(Instant.now());
+    private Path unpacked(JoinBundle bundle, LocalSettings local) throws IOException {
+        String refusal = bundle.refusal(Instant.now(), local.bind());
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
         }
-        bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+        if (local.bind().isEmpty()) {
+            bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+        }
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(
                     CommandFailure.USAGE,

@@ -14,6 +14,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.StreamPlan;
 import org.steelworks.ops.join.HostPlace;
@@ -37,7 +38,9 @@ public final class JoinCheck {
     public static List<Finding> of(JoinBundle bundle, int workers, LocalSettings local, Clock clock)
             throws IOException {
         JoinKeys keys = JoinKeys.of(bundle);
-        HostPlace place = HostPlace.of(bundle.host());
+        String bind = local.bind();
+        String listens = bind.isEmpty() ? bundle.host() : bind;
+        HostPlace place = HostPlace.of(listens);
         AeronSettings aeron = DoctorSettings.aeron(local);
         JoinFacts facts = new JoinFacts(
                 clock.instant(),
@@ -45,10 +48,11 @@ public final class JoinCheck {
                 keys.issued(),
                 bundle.expires(),
                 place,
-                bundle.loopback(),
-                ports(bundle, place, workers),
+                bind,
+                bind.isEmpty() ? bundle.loopback() : Optional.empty(),
+                ports(bundle, listens, place, workers),
                 controls(bundle, new ControlProbe(keys.context(), PATIENCE, REFUSAL)),
-                place.here() ? mtu(bundle.host()) : 0,
+                mtu(listens, place),
                 new JoinFacts.Needs(
                         aeron.udpMtuBytes(),
                         aeron.folder(),
@@ -59,10 +63,10 @@ public final class JoinCheck {
         return JoinRule.findings(bundle.node(), bundle.host(), facts);
     }
 
-    private static List<JoinFacts.Port> ports(JoinBundle bundle, HostPlace place, int workers)
+    private static List<JoinFacts.Port> ports(JoinBundle bundle, String listens, HostPlace place, int workers)
             throws UnknownHostException {
         // at another machine's address nobody can listen, which says nothing of the port
-        InetAddress at = place.here() ? InetAddress.getByName(bundle.host()) : new InetSocketAddress(0).getAddress();
+        InetAddress at = place.here() ? InetAddress.getByName(listens) : new InetSocketAddress(0).getAddress();
         List<JoinFacts.Port> ports = new ArrayList<>();
         ports.add(new JoinFacts.Port(false, bundle.port(), tcp(new InetSocketAddress(at, bundle.port()))));
         for (int port = bundle.dataPort(); port <= bundle.dataPort() + workers; port++) {
@@ -101,8 +105,13 @@ public final class JoinCheck {
         return tries;
     }
 
-    private static int mtu(String host) throws IOException {
-        NetworkInterface network = NetworkInterface.getByInetAddress(InetAddress.getByName(host));
+    private static int mtu(String listens, HostPlace place) throws IOException {
+        boolean onlyInterface = listens.equals("0.0.0.0") && place.own().size() == 1;
+        if (!place.here() && !onlyInterface) {
+            return 0;
+        }
+        String address = onlyInterface ? place.own().get(0) : listens;
+        NetworkInterface network = NetworkInterface.getByInetAddress(InetAddress.getByName(address));
         return network == null ? 0 : network.getMTU();
     }
 

@@ -15,6 +15,7 @@ import org.steelworks.ops.join.LoopbackRule;
  * @param issued when the file was made, by the clock of the machine that made it
  * @param expires end of the file's certificate
  * @param place whether the file is for this machine
+ * @param bind the local address that the node listens at; empty for the host of the file
  * @param loopback what is wrong if its host resolves to a loopback address
  * @param ports those that the node would listen at
  * @param controls the ways to the control nodes; none where this machine is the control node
@@ -29,6 +30,7 @@ record JoinFacts(
         Instant issued,
         Instant expires,
         HostPlace place,
+        String bind,
         Optional<LoopbackRule.Problem> loopback,
         List<Port> ports,
         List<ControlTry> controls,

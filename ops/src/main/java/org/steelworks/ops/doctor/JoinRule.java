@@ -29,7 +29,8 @@ final class JoinRule {
      */
     static List<Finding> findings(String node, String host, JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
-        findings.add(facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.place())));
+        findings.add(
+                facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.bind(), facts.place())));
         findings.add(certificate(node, host, facts));
         findings.add(clock(facts));
         findings.addAll(ports(facts.ports()));
@@ -56,7 +57,12 @@ final class JoinRule {
                 : Finding.warning("address", problem.reason(), problem.advice());
     }
 
-    private static Finding address(String host, HostPlace place) {
+    private static Finding address(String host, String bind, HostPlace place) {
+        if (!bind.isEmpty()) {
+            return Finding.ok(
+                    "address",
+                    "listens at " + bind + "; " + host + " must forward the ports below to it (not checked from here)");
+        }
         if (place.here()) {
             return Finding.ok("address", host + " is this machine");
         }
@@ -64,7 +70,7 @@ final class JoinRule {
                 ? Finding.missing(
                         "address",
                         "the file is for the machine at " + host + ", and this one has " + place.ownText(),
-                        "make one for this machine:  steel cert node NAME --host ADDRESS")
+                        "make one for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add  --bind 0.0.0.0")
                 : Finding.missing(
                         "address",
                         "the file is for the machine " + host + ", a name that has no address here",

@@ -1,6 +1,10 @@
 package org.steelworks.ops.http;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.StandardSocketOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +60,9 @@ public final class HttpServer {
         List<Inet.SocketOption> options = new ArrayList<>();
         server.getSocketOptions().forEach(options::add);
         options.add(TcpSO.sendBufferSize(SEND_BUFFER));
+        if (settings.sharesPort()) {
+            options.add(new SharedPort());
+        }
         server = server.withMaxConnections(settings.maxConnections())
                 .withSocketOptions(options)
                 .withStreamCancellationDelay(ANSWER_WITHIN)
@@ -63,13 +70,25 @@ public final class HttpServer {
                         .withIdleTimeout(scala.concurrent.duration.Duration.fromNanos(
                                 settings.idleTimeout().toNanos())));
         ServerBuilder builder =
-                Http.get(system).newServerAt(settings.host(), settings.port()).withSettings(server);
+                Http.get(system).newServerAt(settings.bind(), settings.port()).withSettings(server);
         if (settings.tls().isPresent()) {
             builder = builder.enableHttps(
                     ConnectionContext.httpsServer(settings.tls().get()));
         }
         return builder.bind(handler)
                 .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(CLOSE_AFTER, system), settings));
+    }
+
+    /** Lets HTTPS listen at all addresses while plain HTTP keeps the same port on loopback. */
+    private static final class SharedPort extends Inet.AbstractSocketOption {
+        @Override
+        public void beforeServerSocketBind(ServerSocket socket) {
+            try {
+                socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
     }
 
     /** Such as {@code http://127.0.0.1:7600}. */

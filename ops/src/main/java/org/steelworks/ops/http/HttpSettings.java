@@ -13,14 +13,19 @@ import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import org.steelworks.core.node.NodeSettings;
 
 /**
  * Deployment of the HTTP server ({@code steel.http}).
  *
+ * @param bind the local address that it listens at
+ * @param sharesPort whether the two servers listen at overlapping addresses
  * @param tls empty: plain HTTP, which only a loopback address may speak
  */
 public record HttpSettings(
         String host,
+        String bind,
+        boolean sharesPort,
         int port,
         Optional<SSLContext> tls,
         int maxConnections,
@@ -43,7 +48,7 @@ public record HttpSettings(
                     + " and steel.http.tls.key-store is empty: beyond loopback the API speaks TLS only. Name a PKCS12 file"
                     + " with the server's key there, or let steel.http.host be 127.0.0.1");
         }
-        return with(http, host, tls);
+        return with(root, host, tls);
     }
 
     /**
@@ -66,12 +71,17 @@ public record HttpSettings(
             throw new IllegalArgumentException("steel.http.tls.host is " + host
                     + " and steel.http.tls.key-store is empty: name a PKCS12 file with the server's key there");
         }
-        return Optional.of(with(http, host, tls));
+        return Optional.of(with(root, host, tls));
     }
 
-    private static HttpSettings with(Config http, String host, Optional<SSLContext> tls) {
+    private static HttpSettings with(Config root, String host, Optional<SSLContext> tls) {
+        Config http = root.getConfig("steel.http");
+        String bind = root.getString(NodeSettings.BIND);
+        String advertised = bind.isEmpty() ? null : root.getString("steel.node.host");
         return new HttpSettings(
                 host,
+                tls.isPresent() && host.equals(advertised) ? bind : host,
+                bind.equals("0.0.0.0") && http.getString(TLS_HOST).equals(advertised),
                 whole(http, "port", 0, 65_535),
                 tls,
                 whole(http, "max-connections", 1, Integer.MAX_VALUE),

@@ -120,8 +120,12 @@ public record JoinBundle(
         Secrets.replace(file, JSON.writeValueAsBytes(this));
     }
 
-    /** Why this machine cannot be the node that the file is for, or empty. */
-    public String refusal(Instant now) throws IOException {
+    /**
+     * Why this machine cannot be the node that the file is for, or empty.
+     *
+     * @param bind the address that it would listen at; empty for the file's host
+     */
+    public String refusal(Instant now, String bind) throws IOException {
         if (now.isAfter(expires)) {
             return "its certificate ended on " + expires + " (the clock here says " + now
                     + "): make a new one with steel cert node " + node + " --host " + host;
@@ -130,13 +134,18 @@ public record JoinBundle(
         if (!unusable.isEmpty()) {
             return "its host " + unusable + " (steel cert, option --host)";
         }
+        if (!bind.isEmpty()) {
+            // the host only has to lead here from other machines
+            return "";
+        }
         HostPlace place = HostPlace.of(host);
         if (!place.known()) {
             return "it is for the machine " + host + ", a name that has no address here";
         }
         if (!place.here()) {
             return "it is for the machine at " + host + ", and this one has " + place.ownText()
-                    + ": make one for it with steel cert node NAME --host ADDRESS";
+                    + ": make one for it with steel cert node NAME --host ADDRESS, or add --bind 0.0.0.0 if " + host
+                    + " is translated to this machine";
         }
         return loopback()
                 .filter(LoopbackRule.Problem::fatal)

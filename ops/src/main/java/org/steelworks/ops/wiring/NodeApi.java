@@ -52,7 +52,7 @@ final class NodeApi {
     static void check(Config config) {
         for (HttpSettings http : servers(config)) {
             try (ServerSocket probe = new ServerSocket()) {
-                probe.bind(new InetSocketAddress(http.host(), http.port()));
+                probe.bind(new InetSocketAddress(http.bind(), http.port()));
             } catch (IOException e) {
                 throw unbound(http, e);
             }
@@ -67,7 +67,7 @@ final class NodeApi {
 
     private static NodeFailure unbound(HttpSettings http, Throwable failure) {
         return new NodeFailure(
-                "port " + http.port() + " of " + http.host() + " cannot be bound (" + failure.getMessage()
+                "port " + http.port() + " of " + http.bind() + " cannot be bound (" + failure.getMessage()
                         + "; is another node running?): choose another with --port or steel.http.port",
                 failure);
     }

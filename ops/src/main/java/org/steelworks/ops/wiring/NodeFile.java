@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigSyntax;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
+import org.steelworks.ops.join.BindAddress;
 import org.steelworks.ops.join.HostRule;
 import org.steelworks.ops.join.LocalSettings;
 
@@ -158,6 +160,14 @@ public final class NodeFile {
         if (!unusable.isEmpty()) {
             throw unsupported(file, own, "steel.node.host", unusable);
         }
+        try {
+            unusable = BindAddress.refusal(all.getString(NodeSettings.BIND));
+        } catch (SocketException e) {
+            unusable = "this machine's addresses cannot be listed (" + e.getMessage() + ")";
+        }
+        if (!unusable.isEmpty()) {
+            throw unsupported(file, own, NodeSettings.BIND, unusable);
+        }
         NodeFeed.copies(all);
         if (all.getInt("steel.data.threads") < 0 || all.getInt("steel.data.threads") > 1024) {
             throw unsupported(file, own, "steel.data.threads", "it must be from 0 to 1024");
@@ -207,6 +217,7 @@ public final class NodeFile {
     public String described() {
         return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
                 + (settings.port() == 0 ? ", a free port" : ":" + settings.port())
+                + (all.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + all.getString(NodeSettings.BIND))
                 + (settings.seedNodes().isEmpty() ? "" : ", joins " + String.join(", ", settings.seedNodes()));
     }
 }

@@ -14,6 +14,7 @@ final class NodeWorkers {
     /** Settings of a node that its workers need for their link with it. */
     private static final List<String> LINK = List.of(
             "steel.node.host",
+            NodeSettings.BIND,
             "steel.cluster.tls.key-store",
             "steel.cluster.tls.trust-store",
             "steel.cluster.tls.password-file");

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.DataPlaneLost;
-import org.steelworks.core.node.ControlLink;
+import org.steelworks.core.node.WorkerLink;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.Judge;
@@ -100,12 +100,8 @@ public final class WorkerMain {
 
     private static Config config() {
         Config own = ConfigFactory.load();
-        // its node's address: what the node's certificate, which the worker shows too, is made for
-        String host = own.getString("steel.node.host");
-        Map<String, Object> values = new HashMap<>(ControlLink.transport(own.getConfig("steel.cluster.tls"), host));
+        Map<String, Object> values = new HashMap<>(WorkerLink.settings(own));
         values.put("pekko.actor.provider", "remote");
-        values.put("pekko.remote.artery.canonical.hostname", host);
-        values.put("pekko.remote.artery.canonical.port", 0);
         values.put("pekko.remote.artery.propagate-harmless-quarantine-events", "off");
         values.put("pekko.scheduler.tick-duration", "50 ms");
         values.put("pekko.loglevel", "WARNING");

@@ -44,6 +44,7 @@ class JoinRuleTest {
                         ISSUED,
                         ISSUED.plus(Duration.ofDays(3650)),
                         place,
+                        "",
                         loopback,
                         ports,
                         controls,

@@ -94,13 +94,16 @@ class JoinBundleTest {
         JoinBundle bundle = issue("gpu-2", "127.0.0.1");
         Instant now = Instant.now();
 
-        assertThat(bundle.refusal(now)).isEmpty();
+        assertThat(bundle.refusal(now, "")).isEmpty();
         assertThat(bundle.toString()).doesNotContain(bundle.password()).doesNotContain(bundle.dataKey());
-        assertThat(bundle.refusal(now.plus(4000, ChronoUnit.DAYS)))
+        assertThat(bundle.refusal(now.plus(4000, ChronoUnit.DAYS), ""))
                 .startsWith("its certificate ended on ")
                 .contains("steel cert node gpu-2 --host 127.0.0.1");
-        assertThat(issue("gpu-3", "192.0.2.7").refusal(now)).startsWith("it is for the machine at 192.0.2.7");
-        assertThat(issue("gpu-4", "::1").refusal(now)).contains("nodes use IPv4 only");
+        assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "")).startsWith("it is for the machine at 192.0.2.7");
+        assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "0.0.0.0")).isEmpty();
+        assertThat(BindAddress.refusal("192.0.2.7")).startsWith("'192.0.2.7' is not an address of this machine");
+        assertThat(BindAddress.refusal("::")).contains("nodes use IPv4 only");
+        assertThat(issue("gpu-4", "::1").refusal(now, "")).contains("nodes use IPv4 only");
     }
 
     @Test
@@ -139,7 +142,7 @@ class JoinBundleTest {
                 List.of("192.0.2.7:7701"),
                 null);
 
-        assertThat(bundle.refusal(Instant.now())).startsWith("localhost resolves to a loopback address here");
+        assertThat(bundle.refusal(Instant.now(), "")).startsWith("localhost resolves to a loopback address here");
     }
 
     @Test
