@@ -46,6 +46,14 @@ public sealed interface JobEvent {
      */
     record Running(long fence, long atMs, String job, long step, long generation, long steps) implements JobEvent {}
 
+    /**
+     * The run formed a generation or was rolled back.
+     *
+     * @param lostSteps in all rollbacks of the job so far
+     */
+    record Regrouped(long fence, long atMs, String job, long generation, int workers, long lostSteps)
+            implements JobEvent {}
+
     record StopAsked(long fence, long atMs, String job) implements JobEvent {}
 
     record Stopped(long fence, long atMs, String job, long step) implements JobEvent {}

@@ -23,6 +23,7 @@ final class JobTable {
 
     private final Map<JobId, Job> jobs = new LinkedHashMap<>();
     private final Map<String, Submission> submissions = new HashMap<>();
+    private final Map<JobId, JobEvent.Regrouped> groups = new HashMap<>();
     private long submitted;
     private long fence;
     private long fencedEvents;
@@ -44,6 +45,11 @@ final class JobTable {
     /** The job, or null. */
     Job find(JobId id) {
         return jobs.get(id);
+    }
+
+    /** The newest generation of a job, or null if the journal has none. */
+    JobEvent.Regrouped group(JobId id) {
+        return groups.get(id);
     }
 
     /** What the client key was used for, or null. */
@@ -107,11 +113,14 @@ final class JobTable {
         } else if (event instanceof JobEvent.Deleted deleted) {
             JobId gone = new JobId(deleted.job());
             jobs.remove(gone);
+            groups.remove(gone);
             submissions.values().removeIf(submission -> submission.job().equals(gone));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.Running running) {
             replace(running.job(), job -> job.running(running));
+        } else if (event instanceof JobEvent.Regrouped group) {
+            groups.put(new JobId(group.job()), group);
         } else if (event instanceof JobEvent.StopAsked asked) {
             replace(asked.job(), job -> job.to(JobState.STOPPING, stopping(job), asked.atMs()));
         } else if (event instanceof JobEvent.Interrupted interrupted) {

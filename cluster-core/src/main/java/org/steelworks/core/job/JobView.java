@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.util.List;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.spec.RunKind;
 
@@ -23,6 +24,8 @@ import org.steelworks.core.spec.RunKind;
  * @param changedMs wall-clock time of the last change of state
  * @param cleaning how far a cleaning that runs is, else null
  * @param owner whose token it was submitted with, null where that is not known
+ * @param lostSteps steps that were lost in rollbacks, over the whole life of the job
+ * @param training the members of a training run while it runs, else null
  */
 public record JobView(
         JobId id,
@@ -41,8 +44,52 @@ public record JobView(
         long submittedMs,
         long changedMs,
         Cleaning cleaning,
-        JobOwner owner)
+        JobOwner owner,
+        long lostSteps,
+        Training training)
         implements JobMessage {
+
+    /** A job without a training run, that has lost no step. */
+    public JobView(
+            JobId id,
+            String name,
+            String kind,
+            JobState state,
+            String reason,
+            int priority,
+            long step,
+            long steps,
+            Double loss,
+            Double tokensPerSecond,
+            long generation,
+            int workers,
+            String dir,
+            long submittedMs,
+            long changedMs,
+            Cleaning cleaning,
+            JobOwner owner) {
+        this(
+                id,
+                name,
+                kind,
+                state,
+                reason,
+                priority,
+                step,
+                steps,
+                loss,
+                tokensPerSecond,
+                generation,
+                workers,
+                dir,
+                submittedMs,
+                changedMs,
+                cleaning,
+                owner,
+                0,
+                null);
+    }
+
     /** See {@link RunKind#trains}. */
     public boolean trains() {
         return RunKind.of(kind).trains();
@@ -63,4 +110,13 @@ public record JobView(
      * @param secondsLeft at the rate since the run began, null before there is one
      */
     public record Cleaning(long bytesDone, long bytesTotal, long documents, long kept, int nodes, Double secondsLeft) {}
+
+    /**
+     * Who trains.
+     *
+     * @param members the workers of the newest generation that are still in the run
+     * @param device {@code cpu} or {@code cuda}
+     * @param stepGeneration the generation that computed the last stable step
+     */
+    public record Training(List<String> members, String device, long stepGeneration) {}
 }

@@ -81,9 +81,10 @@ final class JobWatch {
     /**
      * What others see of a job.
      *
+     * @param journalled its newest generation in the journal, or null
      * @param slot its run, or null
      */
-    JobView view(Job job, RunSlot slot) {
+    JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.Cleaned cleaned = slot == null ? null : slot.cleaned();
         String waiting = slot == null ? "" : slot.waiting();
@@ -99,6 +100,17 @@ final class JobWatch {
         }
         // an evaluation that follows a run learns of more questions on its way than it knew of at its first answer
         long steps = Math.max(job.step(), cleaned == null ? job.steps() : cleaned.unitsTotal());
+        RunUpdate.Regrouped group = slot == null ? null : slot.group();
+        long stepGeneration = progress == null ? job.generation() : progress.generation();
+        long generation = stepGeneration;
+        int workers = progress == null ? job.workers() : progress.workers();
+        if (group != null) {
+            generation = group.generation();
+            workers = group.members().size();
+        } else if (journalled != null) {
+            generation = journalled.generation();
+            workers = journalled.workers();
+        }
         return new JobView(
                 job.id(),
                 job.name(),
@@ -106,16 +118,18 @@ final class JobWatch {
                 job.state(),
                 reason,
                 job.priority(),
-                slot == null ? job.step() : Math.max(job.step(), slot.step()),
+                slot == null ? job.step() : slot.shownStep(job.step()),
                 steps,
                 progress == null ? null : progress.loss(),
                 progress == null ? null : progress.tokensPerSecond(),
-                progress == null ? job.generation() : progress.generation(),
-                progress == null ? job.workers() : progress.workers(),
+                generation,
+                workers,
                 job.dir(),
                 job.submittedMs(),
                 job.changedMs(),
                 cleaned == null ? null : cleaned.cleaning(),
-                job.owner());
+                job.owner(),
+                journalled == null ? 0 : journalled.lostSteps(),
+                group == null ? null : new JobView.Training(group.members(), group.device(), stepGeneration));
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.steelworks.core.id.JobId;
 
 /** What runs have done that the journal does not know yet. */
@@ -13,6 +14,37 @@ final class RunRecords {
     RunRecords(Runs runs, Clock clock) {
         this.runs = runs;
         this.clock = clock;
+    }
+
+    /** The write for one run whose generation or lost steps the journal lacks, or null if there is none. */
+    JournalLink.Write regrouping(JobTable table, Consumer<JobId> written) {
+        for (JobId id : runs.jobs()) {
+            RunSlot slot = runs.find(id);
+            RunUpdate.Regrouped now = slot.group();
+            JobEvent.Regrouped known = table.group(id);
+            long lost = slot.unrecordedLostSteps();
+            if (now == null
+                    || table.find(id) == null
+                    || (lost == 0 && now.generation() == (known == null ? 0 : known.generation()))) {
+                continue;
+            }
+            long total = lost + (known == null ? 0 : known.lostSteps());
+            JobEvent event = new JobEvent.Regrouped(
+                    table.fence(),
+                    clock.millis(),
+                    id.value(),
+                    now.generation(),
+                    now.members().size(),
+                    total);
+            return new JournalLink.Write(
+                    List.of(event),
+                    () -> {
+                        slot.recordedLostSteps(lost);
+                        written.accept(id);
+                    },
+                    null);
+        }
+        return null;
     }
 
     /** A first step for each job that is only known to start. */

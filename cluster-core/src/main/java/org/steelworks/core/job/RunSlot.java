@@ -12,6 +12,10 @@ final class RunSlot {
     private final ActorRef<RunUpdate> updates;
     private RunUpdate.Progress progress;
     private RunUpdate.Cleaned cleaned;
+    private RunUpdate.Regrouped group;
+    private long rolledBackTo = -1;
+    private boolean rolledBack;
+    private long unrecordedLostSteps;
     private String waiting = "";
     private RunUpdate result;
     private Crash crash;
@@ -70,6 +74,13 @@ final class RunSlot {
     void updated(RunUpdate update) {
         if (update instanceof RunUpdate.Progress next) {
             progress = next;
+            rolledBackTo = -1;
+        } else if (update instanceof RunUpdate.Regrouped next) {
+            group = next;
+        } else if (update instanceof RunUpdate.RolledBack back) {
+            rolledBack = true;
+            rolledBackTo = back.step();
+            unrecordedLostSteps += back.lostSteps();
         } else if (update instanceof RunUpdate.Cleaned next) {
             cleaned = next;
         } else if (update instanceof RunUpdate.Waiting next) {
@@ -122,6 +133,28 @@ final class RunSlot {
             return cleaned.unitsDone();
         }
         return progress == null ? stepAtRestart : progress.step();
+    }
+
+    /** The step to show. Only a rollback takes it below {@code journalled}. */
+    long shownStep(long journalled) {
+        if (rolledBackTo >= 0) {
+            return rolledBackTo;
+        }
+        return rolledBack ? step() : Math.max(journalled, step());
+    }
+
+    /** The newest generation, null before a training run has reported one and for all other runs. */
+    RunUpdate.Regrouped group() {
+        return group;
+    }
+
+    /** Steps that were lost in rollbacks and are not in the journal yet. */
+    long unrecordedLostSteps() {
+        return unrecordedLostSteps;
+    }
+
+    void recordedLostSteps(long steps) {
+        unrecordedLostSteps -= steps;
     }
 
     /** Restarts since the run last got further than where it had ended before. */

@@ -1,5 +1,7 @@
 package org.steelworks.core.job;
 
+import java.util.List;
+
 /**
  * What a run tells the job scheduler. Local messages, in order. After {@link Finished}, {@link Failed} or {@link Stopped}
  * the run has nothing left to do: the scheduler stops its actor.
@@ -16,6 +18,17 @@ public sealed interface RunUpdate {
      * @param sentence how far, for people; empty where the numbers say it
      */
     record Cleaned(long unitsDone, long unitsTotal, JobView.Cleaning cleaning, String sentence) implements RunUpdate {}
+
+    /**
+     * The newest generation of a training run, whenever it or its members change.
+     *
+     * @param members the workers of that generation that are still in the run
+     * @param device {@code cpu} or {@code cuda}
+     */
+    record Regrouped(long generation, List<String> members, String device) implements RunUpdate {}
+
+    /** The run returned to the checkpoint of {@code step} and has to compute {@code lostSteps} steps again. */
+    record RolledBack(long step, long lostSteps) implements RunUpdate {}
 
     /** Why no step comes at present, a sentence; empty once it goes on. */
     record Waiting(String reason) implements RunUpdate {}

@@ -234,7 +234,12 @@ final class SchedulerLife extends AbstractBehavior<Command> {
 
     /** Does what is due: at most one write at a time, ends of runs first, changes that wait last. */
     private Behavior<Command> settle() {
-        while (journal.ready() && !withdraw() && !recordEnds() && !recordFirstSteps() && !restart()) {
+        while (journal.ready()
+                && !withdraw()
+                && !recordRegrouping()
+                && !recordEnds()
+                && !recordFirstSteps()
+                && !restart()) {
             startRuns();
             if (startNext() || waiting.isEmpty()) {
                 break;
@@ -254,6 +259,14 @@ final class SchedulerLife extends AbstractBehavior<Command> {
         withdrawn.forEach(job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value())));
         write(events, () -> {});
         return true;
+    }
+
+    private boolean recordRegrouping() {
+        JournalLink.Write write = records.regrouping(table, watch::changed);
+        if (write != null) {
+            journal.write(write);
+        }
+        return write != null;
     }
 
     private boolean recordEnds() {
@@ -651,6 +664,6 @@ final class SchedulerLife extends AbstractBehavior<Command> {
     }
 
     private JobView view(JobId id) {
-        return watch.view(table.find(id), runs.find(id));
+        return watch.view(table.find(id), table.group(id), runs.find(id));
     }
 }

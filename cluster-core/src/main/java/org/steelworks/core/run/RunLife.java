@@ -72,7 +72,7 @@ final class RunLife implements CoordinatorPort {
     private String filesWait = "";
     private String waitingTold = "";
     private RunUpdate result;
-    private RunStatus told;
+    private RunUpdate.Regrouped groupTold;
 
     RunLife(
             RunAssignment assignment,
@@ -179,10 +179,38 @@ final class RunLife implements CoordinatorPort {
             feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
         }
         tellWaiting();
-        RunStatus now = status();
-        if (!now.equals(told)) {
-            told = now;
-            ports.status(now);
+        tellGroup();
+    }
+
+    private void tellGroup() {
+        GenerationPlan plan = machine.plan();
+        List<String> members = plan == null
+                ? List.of()
+                : plan.generation().members().stream()
+                        .filter(machine::isRegistered)
+                        .map(member -> member.worker().toString())
+                        .toList();
+        RunUpdate.Regrouped now = new RunUpdate.Regrouped(
+                plan == null ? 0 : plan.generation().number(),
+                members,
+                assignment.setup().train().device().key());
+        if (result == null && !now.equals(groupTold)) {
+            groupTold = now;
+            parent.tell(now);
+        }
+    }
+
+    /** Reports the recorded steps that the run loses by continuing from {@code step}. */
+    private void rollBackTo(long step) {
+        long reached = machine.accepted() < 0 ? durable : machine.accepted();
+        if (reached > step) {
+            event(RunNotice.of(
+                    RunNotice.Type.ROLLBACK,
+                    machine.number(),
+                    "",
+                    step,
+                    "the run rolled back from step " + reached + " to step " + step));
+            parent.tell(new RunUpdate.RolledBack(step, reached - step));
         }
     }
 
@@ -437,6 +465,7 @@ final class RunLife implements CoordinatorPort {
         }
         chapter = next;
         steps.add(new Step(begun(next), () -> {
+            rollBackTo(next.step());
             turning = false;
             durable = next.step();
             handedOver = next.step();
@@ -534,6 +563,9 @@ final class RunLife implements CoordinatorPort {
         if (found.base() == null) {
             giveUp(found.reason() + ". Put the checkpoint back, or go on in a new chapter with --new-chapter");
             return;
+        }
+        if (machine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
+            rollBackTo(found.base().step());
         }
         machine.onBaseFound(found.base(), found.reason(), nowNs());
     }

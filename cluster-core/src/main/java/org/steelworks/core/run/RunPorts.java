@@ -143,9 +143,6 @@ public interface RunPorts {
     /** Answers that the run's model wrote, in any order and maybe again. */
     void answered(AnsweredPrompt prompt);
 
-    /** For whoever watches the run. */
-    void status(RunStatus status);
-
     /** Makes everything durable and closes; the last call, may be repeated. */
     CompletionStage<Done> close();
 }

@@ -308,6 +308,36 @@ class JobSchedulerActorTest {
     }
 
     @Test
+    void shouldShowTheNewestGenerationAndAllLostStepsAlsoAfterARestartAndTheEnd() {
+        submit("key-1", RECIPE + "cluster: {workers: {min: 1, max: 3}}\n", null);
+        scheduler.tell(new JobScheduler.WorkersCounted(3));
+        RunRequest run = launched();
+        run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3));
+        await(JobState.RUNNING);
+
+        run.replyTo().tell(new RunUpdate.Regrouped(5, List.of("a/w0", "b/w0"), "cpu"));
+        run.replyTo().tell(new RunUpdate.RolledBack(10, 3));
+        views.awaitAssert(DEADLINE, () -> assertThat(figures()).containsExactly(10L, 5L, 2L, 3L));
+
+        kit.shutdownTestKit();
+        begin();
+        RunRequest again = launched();
+        assertThat(figures()).endsWith(5L, 2L, 3L);
+        again.replyTo().tell(new RunUpdate.Regrouped(6, List.of("a/w0"), "cpu"));
+        again.replyTo().tell(new RunUpdate.RolledBack(10, 4));
+        again.replyTo().tell(new RunUpdate.Finished(20));
+        await(JobState.SUCCEEDED);
+        assertThat(figures()).containsExactly(20L, 6L, 1L, 7L);
+    }
+
+    /** Step, generation, workers and lost steps of the first job. */
+    private List<Long> figures() {
+        scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
+        JobView job = ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job();
+        return List.of(job.step(), job.generation(), (long) job.workers(), job.lostSteps());
+    }
+
+    @Test
     void shouldSuspendRunsSoThatTheNextSchedulerGoesOnWithThem() {
         submitted();
         scheduler.tell(new JobScheduler.WorkersCounted(1));

@@ -36,6 +36,7 @@ class JobSerializationTest {
                 new JobEvent.Submitted(1, 2, "j", null, "d", "n", "pretrain", "kind: x", "/d", 3, 4, 5, 6, null),
                 new JobEvent.Launched(1, 2, "j", 1, 2),
                 new JobEvent.Running(1, 2, "j", 3, 4, 5),
+                new JobEvent.Regrouped(1, 2, "j", 3, 4, 5),
                 new JobEvent.StopAsked(1, 2, "j"),
                 new JobEvent.Stopped(1, 2, "j", 3),
                 new JobEvent.Failed(1, 2, "j", 3, "because"),
@@ -93,7 +94,9 @@ class JobSerializationTest {
                 5,
                 6,
                 new JobView.Cleaning(1, 2, 3, 4, 5, 6.5),
-                null);
+                null,
+                7,
+                new JobView.Training(List.of("n/w0"), "cpu", 1));
         kit.serializationTestKit()
                 .verifySerialization(
                         new JobScheduler.Submit(null, "kind: x", "r.yaml", "/f", null, null, 0, null, replyTo), true);

@@ -215,9 +215,6 @@ final class MemoryPorts implements RunPorts {
     public void answered(AnsweredPrompt prompt) {}
 
     @Override
-    public void status(RunStatus status) {}
-
-    @Override
     public CompletionStage<Done> close() {
         synchronized (disk) {
             disk.writers -= open ? 1 : 0;

@@ -162,12 +162,23 @@ class RunCoordinatorActorTest {
         await().atMost(DEADLINE).until(() -> read(() -> !disk.ledger.isEmpty() && disk.ledger.lastKey() == step));
     }
 
+    private RunUpdate rollback() {
+        return parent.fishForMessage(
+                        DEADLINE,
+                        update -> update instanceof RunUpdate.RolledBack
+                                ? FishingOutcomes.complete()
+                                : FishingOutcomes.continueAndIgnore())
+                .get(0);
+    }
+
     private RunUpdate end() {
         return parent.fishForMessage(
                         DEADLINE,
-                        update -> update instanceof RunUpdate.Progress || update instanceof RunUpdate.Waiting
-                                ? FishingOutcomes.continueAndIgnore()
-                                : FishingOutcomes.complete())
+                        update -> update instanceof RunUpdate.Finished
+                                        || update instanceof RunUpdate.Stopped
+                                        || update instanceof RunUpdate.Failed
+                                ? FishingOutcomes.complete()
+                                : FishingOutcomes.continueAndIgnore())
                 .get(0);
     }
 
@@ -373,6 +384,9 @@ class RunCoordinatorActorTest {
         launch(2, 2);
 
         await().atMost(DEADLINE).until(() -> status().members().size() == 2 && status().generation() > 1);
+        assertThat(rollback()).isEqualTo(new RunUpdate.RolledBack(0, 3));
+        assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
+                .containsOnlyOnce(RunNotice.Type.ROLLBACK);
         advance(LAST);
         assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(workers.get(0).heard).contains("enter 2 from 0");
@@ -465,7 +479,8 @@ class RunCoordinatorActorTest {
         assertThat(read(() -> disk.generations.get(disk.generations.size() - 1)).base())
                 .isEqualTo(Base.initial());
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
-                .contains(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER);
+                .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
+        assertThat(rollback()).isEqualTo(new RunUpdate.RolledBack(0, 3));
         advance(LAST);
         assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);

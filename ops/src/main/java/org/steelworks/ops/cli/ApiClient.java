@@ -112,12 +112,21 @@ final class ApiClient {
 
     /** Has a node's workers leave their runs, or serve again. */
     JsonNode drain(String node, boolean drained) {
+        return json(send(
+                post(request(nodePath(node) + "/drain"), JSON.createObjectNode().put("drained", drained))));
+    }
+
+    /** Stops listing a lost node. */
+    JsonNode dismiss(String node) {
+        return json(send(post(request(nodePath(node) + "/dismiss"), JSON.createObjectNode())));
+    }
+
+    private static String nodePath(String node) {
         if (!node.matches("[a-z0-9-]{1,64}")) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND, "there is no node '" + node + "'; steel status lists them");
         }
-        ObjectNode body = JSON.createObjectNode().put("drained", drained);
-        return json(send(post(request("/api/v1/nodes/" + node + "/drain"), body)));
+        return "/api/v1/nodes/" + node;
     }
 
     /**

@@ -90,13 +90,17 @@ final class ClusterTable {
         }
         workers.print(out);
         out.println();
-        ClusterTable jobs = new ClusterTable("JOB", "KIND", "STATE", "STEP", "REASON");
+        ClusterTable jobs =
+                new ClusterTable("JOB", "KIND", "STATE", "STEP", "WORKERS", "GENERATION", "LOST STEPS", "REASON");
         for (JsonNode job : status.path("jobs")) {
             jobs.row(
                     text(job, "id"),
                     text(job, "kind"),
                     text(job, "state"),
                     job.path("step").asLong() + "/" + job.path("steps").asLong(),
+                    text(job, "workers"),
+                    text(job, "generation"),
+                    text(job, "lost_steps"),
                     text(job, "reason"));
         }
         jobs.print(out);

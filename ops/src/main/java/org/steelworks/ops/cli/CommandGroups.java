@@ -45,6 +45,7 @@ final class CommandGroups {
                         "scale",
                         "priority",
                         "drain",
+                        "dismiss",
                         "delete",
                         "token",
                         "hosts",

@@ -95,7 +95,7 @@ final class DrillWatch {
         }
         // a step is reported once the next one is decided, so the first may be of before the fault
         boolean sameMembers = step > stepBefore.get(job) + 1;
-        if (now.path("generation").asLong() <= waiting.get(job) && !sameMembers) {
+        if (now.path("step_generation").asLong(now.path("generation").asLong()) <= waiting.get(job) && !sameMembers) {
             return false;
         }
         kept &= elapsedMs <= 1000 * kind.promisedSeconds();

@@ -17,13 +17,11 @@ final class MemberTable {
         ClusterTable table = new ClusterTable(
                 "MEMBER", "ROLES", "STATUS", "NODE", "WORKERS", "CORES", "FREE MEMORY", "DEVICES", "BUILD");
         for (JsonNode member : status.path("members")) {
-            List<String> roles = new ArrayList<>();
-            member.path("roles").forEach(role -> roles.add(role.asText()));
             JsonNode machine = machine(status, member.path("address").asText());
             String name = ClusterTable.text(machine, "name");
             table.row(
                     ClusterTable.text(member, "address"),
-                    String.join(",", roles),
+                    roles(member),
                     ClusterTable.text(member, "status"),
                     name,
                     machine.isMissingNode() ? "-" : workers(status, name),
@@ -32,7 +30,25 @@ final class MemberTable {
                     devices(machine),
                     build(machine));
         }
+        for (JsonNode node : status.path("missing_nodes")) {
+            table.row(
+                    ClusterTable.text(node, "address"),
+                    roles(node),
+                    ClusterTable.text(node, "status"),
+                    ClusterTable.text(node, "name"),
+                    "-",
+                    "-",
+                    "-",
+                    "-",
+                    "-");
+        }
         table.print(out);
+    }
+
+    private static String roles(JsonNode member) {
+        List<String> roles = new ArrayList<>();
+        member.path("roles").forEach(role -> roles.add(role.asText()));
+        return String.join(",", roles);
     }
 
     /** What a member has said of its machine; missing in its first seconds. */

@@ -51,6 +51,7 @@ final class Subcommands {
         classes.put("resume", ResumeCommand.class);
         classes.put("scale", ScaleCommand.class);
         classes.put("drain", DrainCommand.class);
+        classes.put("dismiss", DismissCommand.class);
         classes.put("priority", PriorityCommand.class);
         classes.put("delete", DeleteCommand.class);
         classes.put("token", TokenCommand.class);

@@ -65,4 +65,12 @@ record Action(String method, String path, String body, String label, String sure
                 words.say(drained ? "action.drain" : "action.undrain"),
                 drained ? words.say("action.drain.sure", node) : null);
     }
+
+    static Action dismiss(String node, Words words) {
+        return post(
+                "/api/v1/nodes/" + node + "/dismiss",
+                null,
+                words.say("action.dismiss"),
+                words.say("action.dismiss.sure", node));
+    }
 }

@@ -91,6 +91,8 @@ final class AttentionSection {
     private void actions(Attention attention) {
         if (attention.kind() == Attention.Kind.WORKER_GIVEN_UP) {
             Action.restart(attention.subject(), words).render(html);
+        } else if (attention.kind() == Attention.Kind.NODE_LOST) {
+            Action.dismiss(attention.subject(), words).render(html);
         }
         snapshot.jobs().stream()
                 .filter(job -> job.id().value().equals(attention.subject()))

@@ -31,7 +31,7 @@ final class ClusterPage {
     /** The way to each table, which may be far below, and whether something in it needs a look. */
     private void contents(ClusterSnapshot snapshot) {
         html.open("nav", "class", "pages contents", "aria-label", words.say("cluster.title"));
-        link("members", snapshot.members(), NeedsALook::member);
+        link("members", MembersSection.withMissing(snapshot), NeedsALook::member);
         link("workers", snapshot.workers(), NeedsALook::worker);
         link("actors", snapshot.actors(), NeedsALook::actor);
         html.close("nav");

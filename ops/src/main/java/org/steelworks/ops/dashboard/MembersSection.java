@@ -3,12 +3,15 @@ package org.steelworks.ops.dashboard;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.status.BuildRule;
 import org.steelworks.ops.status.ClusterSnapshot;
+import org.steelworks.ops.status.KnownNode;
 import org.steelworks.ops.status.NodeFigures;
 import org.steelworks.ops.status.WorkerView;
 
@@ -37,10 +40,11 @@ final class MembersSection {
                         worker.node(), worker.state() == WorkerView.State.DRAINED, (one, other) -> one || other));
         Map<String, Integer> workers = new HashMap<>();
         snapshot.workers().forEach(worker -> workers.merge(worker.node(), 1, Integer::sum));
+        Set<String> missing = snapshot.missing().stream().map(KnownNode::name).collect(Collectors.toSet());
         Set<String> otherBuilds = BuildRule.others(snapshot.members(), snapshot.nodes());
         Page<ClusterView.Member> page = asked.cut(
                 "members",
-                snapshot.members(),
+                withMissing(snapshot),
                 member -> Stream.of(member.node(), member.address(), String.join(" ", member.roles())),
                 member -> NeedsALook.member(member)
                         || otherBuilds.contains(member.node())
@@ -70,10 +74,12 @@ final class MembersSection {
                     Sections.text(member.node()),
                     words.member(member.status(), member.reachable())
                             + (otherBuilds.contains(member.node()) ? " " + words.otherBuild() : ""),
-                    drained.containsKey(member.node())
-                            ? Action.drain(member.node(), !drained.get(member.node()), words)
-                                    .toHtml()
-                            : "–",
+                    missing.contains(member.node())
+                            ? Action.dismiss(member.node(), words).toHtml()
+                            : drained.containsKey(member.node())
+                                    ? Action.drain(member.node(), !drained.get(member.node()), words)
+                                            .toHtml()
+                                    : "–",
                     "#" + workers.getOrDefault(member.node(), 0),
                     node == null || node.busy() == null
                             ? "–"
@@ -95,6 +101,20 @@ final class MembersSection {
         table.end();
         sections.pages(page, "members", "members", asked);
         html.close("section");
+    }
+
+    /** The members, and after them the missing nodes with the status {@code expected} or {@code lost}. */
+    static List<ClusterView.Member> withMissing(ClusterSnapshot snapshot) {
+        return Stream.concat(
+                        snapshot.members().stream(),
+                        snapshot.missing().stream()
+                                .map(node -> new ClusterView.Member(
+                                        node.address(),
+                                        node.name(),
+                                        node.roles(),
+                                        node.state().name().toLowerCase(Locale.ROOT),
+                                        true)))
+                .toList();
     }
 
     private static String percent(double share) {

@@ -31,7 +31,7 @@ final class OverviewPage {
         long up = snapshot.members().stream()
                 .filter(member -> member.status().equals("up") && member.reachable())
                 .count();
-        long busy = count(snapshot, WorkerView.State.RUNNING) + count(snapshot, WorkerView.State.CATCHING_UP);
+        long busy = count(snapshot, WorkerView.State.RUNNING);
         long lost = count(snapshot, WorkerView.State.LOST);
         long running =
                 snapshot.jobs().stream().filter(job -> job.state().active()).count();
@@ -50,8 +50,11 @@ final class OverviewPage {
                 first + words.say("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
         html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);
         html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        int missing = snapshot.missing().size();
         sections.tile(
-                words.say("tile.members"), up + " / " + snapshot.members().size(), words.say("tile.members.under"));
+                words.say("tile.members"),
+                up + " / " + (snapshot.members().size() + missing),
+                missing == 0 ? words.say("tile.members.under") : words.say("tile.members.missing", missing));
         sections.tile(
                 words.say("tile.workers"),
                 Words.count(busy) + " / " + Words.count(snapshot.workers().size()),

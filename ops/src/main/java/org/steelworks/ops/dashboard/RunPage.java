@@ -31,6 +31,7 @@ final class RunPage {
             "expelled",
             "generation",
             "recovered",
+            "rollback",
             "overdue",
             "non_finite",
             "differs",
@@ -290,6 +291,7 @@ final class RunPage {
                 words.say("tile.recovery"),
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s",
                 words.say("tile.recovery.under", recoveries.size()));
+        sections.tile(words.say("tile.lost_steps"), Words.count(job.lostSteps()), words.say("tile.lost_steps.under"));
         html.close("dl").close("section");
     }
 

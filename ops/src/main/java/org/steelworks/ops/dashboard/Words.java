@@ -97,6 +97,8 @@ final class Words {
             case "up" -> badge("good", "●", "member.up");
             case "joining", "weaklyup" -> badge("busy", "◔", "member.joining");
             case "down" -> badge("bad", "✕", "member.down");
+            case "lost" -> badge("bad", "✕", "member.lost");
+            case "expected" -> badge("busy", "◔", "member.expected");
             default -> badge("busy", "◑", "member.leaving");
         };
     }
@@ -126,6 +128,7 @@ final class Words {
         String tone =
                 switch (type) {
                     case "lost",
+                            "rollback",
                             "node_lost",
                             "evaluator_lost",
                             "verifier_lost",

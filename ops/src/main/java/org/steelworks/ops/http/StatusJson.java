@@ -17,6 +17,7 @@ import org.steelworks.ops.status.Attention;
 import org.steelworks.ops.status.AttentionWords;
 import org.steelworks.ops.status.BuildRule;
 import org.steelworks.ops.status.ClusterSnapshot;
+import org.steelworks.ops.status.KnownNode;
 import org.steelworks.ops.status.NodeFigures;
 import org.steelworks.ops.status.RunEvent;
 import org.steelworks.ops.status.RunFacts;
@@ -46,12 +47,24 @@ final class StatusJson {
                     .put("reason", job.reason())
                     .put("step", job.step())
                     .put("steps", job.steps())
-                    .put("seconds_left", secondsLeft(snapshot, job));
+                    .put("seconds_left", secondsLeft(snapshot, job))
+                    .put("workers", job.workers())
+                    .put("generation", job.generation())
+                    .put("lost_steps", job.lostSteps());
         }
         root.set("attention", attentions(snapshot.attentions()));
         ArrayNode nodes = root.putArray("nodes");
         snapshot.nodes().forEach(node -> nodes.add(node(node)));
         programs(snapshot, nodes);
+        ArrayNode missing = root.putArray("missing_nodes");
+        for (KnownNode node : snapshot.missing()) {
+            ObjectNode entry = missing.addObject()
+                    .put("name", node.name())
+                    .put("address", node.address())
+                    .put("status", word(node.state()))
+                    .put("since", node.sinceMs() == 0 ? null : time(node.sinceMs()));
+            node.roles().forEach(entry.putArray("roles")::add);
+        }
         return root;
     }
 
@@ -149,6 +162,12 @@ final class StatusJson {
                 .put("tokens_per_second", job.tokensPerSecond())
                 .put("generation", job.generation())
                 .put("workers", job.workers())
+                .put(
+                        "step_generation",
+                        job.training() == null
+                                ? job.generation()
+                                : job.training().stepGeneration())
+                .put("lost_steps", job.lostSteps())
                 .put("dir", job.dir())
                 .put("submitted", time(job.submittedMs()))
                 .put("changed", time(job.changedMs()))

@@ -10,7 +10,7 @@ import org.steelworks.ops.process.WorkerControl;
 import org.steelworks.ops.status.ClusterStateSource;
 import org.steelworks.ops.status.WorkerView;
 
-/** What people ask of worker processes: start one anew, have those of a node leave their runs. */
+/** What people ask of worker processes: start one anew, have those of a node leave their runs, dismiss a lost node. */
 final class WorkerRoutes {
     /** So many names fit into a sentence. */
     private static final int FEW = 20;
@@ -26,7 +26,8 @@ final class WorkerRoutes {
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.post("/api/v1/workers/{worker}/restart", Role.OPERATOR, this::restart),
-                Endpoint.post("/api/v1/nodes/{node}/drain", Role.OPERATOR, this::drain));
+                Endpoint.post("/api/v1/nodes/{node}/drain", Role.OPERATOR, this::drain),
+                Endpoint.post("/api/v1/nodes/{node}/dismiss", Role.OPERATOR, this::dismiss));
     }
 
     private CompletionStage<HttpResponse> restart(Call call) {
@@ -40,6 +41,20 @@ final class WorkerRoutes {
         boolean drained = JsonBody.of(call).flag("drained", null);
         return WorkerControl.drain(system, node, drained)
                 .thenCompose(answer -> told(answer, "node", node, WorkerView::node));
+    }
+
+    private CompletionStage<HttpResponse> dismiss(Call call) {
+        String node = call.params().get("node");
+        return state.dismiss(node).thenApply(dismissed -> {
+            if (!dismissed) {
+                throw ErrorCode.NO_SUCH_WORKER
+                        .problem(
+                                "no node named " + node + " is missing",
+                                "Only a missing node can be dismissed; steel status lists them")
+                        .exception();
+            }
+            return Answers.json(200, JsonNodeFactory.instance.objectNode().put("node", node));
+        });
     }
 
     private CompletionStage<HttpResponse> told(

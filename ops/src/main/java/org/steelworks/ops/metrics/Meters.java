@@ -29,6 +29,7 @@ import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.Attention;
 import org.steelworks.ops.status.ClusterSnapshot;
+import org.steelworks.ops.status.KnownNode;
 import org.steelworks.ops.status.NodeFigures;
 import org.steelworks.ops.status.RunFacts;
 import org.steelworks.ops.status.WorkerView;
@@ -221,19 +222,26 @@ public final class Meters {
         }
         rows("steel.cluster.members", "Members of the cluster", members);
         rows("steel.cluster.unreachable", "Members without heartbeat", Map.of(Tags.empty(), unreachable));
+        double lost = snapshot.missing().stream()
+                .filter(node -> node.state() == KnownNode.State.LOST)
+                .count();
+        rows("steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
         Map<Tags, Double> jobs = new HashMap<>();
         for (JobState state : JobState.values()) {
             jobs.put(Tags.of("state", word(state)), 0.0);
         }
         Map<Tags, Double> generations = new HashMap<>();
+        Map<Tags, Double> lostSteps = new HashMap<>();
         for (JobView job : snapshot.jobs()) {
             jobs.merge(Tags.of("state", word(job.state())), 1.0, Double::sum);
             if (job.state().active()) {
                 generations.put(Tags.of("job", job.id().value()), (double) job.generation());
+                lostSteps.put(Tags.of("job", job.id().value()), (double) job.lostSteps());
             }
         }
         rows("steel.job.state", "Jobs by state", jobs);
         rows("steel.generation", "Membership version of a run", generations);
+        rows("steel.train.lost.steps", "Steps that a job lost in rollbacks", lostSteps);
         Map<Tags, Double> workers = new HashMap<>();
         for (WorkerView worker : snapshot.workers()) {
             workers.merge(Tags.of("node", worker.node(), "state", word(worker.state())), 1.0, Double::sum);

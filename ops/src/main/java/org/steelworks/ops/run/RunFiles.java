@@ -42,7 +42,6 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunPorts;
-import org.steelworks.core.run.RunStatus;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
@@ -334,11 +333,6 @@ public final class RunFiles implements RunPorts {
         } else {
             files.add(notice);
         }
-    }
-
-    @Override
-    public void status(RunStatus status) {
-        run(() -> watcher.accept(new RunNews.Changed(folder.run(), status)));
     }
 
     private CompletionStage<Long> durableThrough(long step) {

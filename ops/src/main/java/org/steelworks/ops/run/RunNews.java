@@ -3,7 +3,6 @@ package org.steelworks.ops.run;
 import java.time.Instant;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.run.RunProgress;
-import org.steelworks.core.run.RunStatus;
 import org.steelworks.core.run.machine.RunNotice;
 
 /** What whoever watches a run hears of it. */
@@ -15,9 +14,6 @@ public sealed interface RunNews {
 
     /** A durable step. */
     record Stepped(RunId run, RunProgress progress) implements RunNews {}
-
-    /** Phase, members or position changed. */
-    record Changed(RunId run, RunStatus status) implements RunNews {}
 
     /**
      * Something worth telling of a cleaning.

@@ -2,10 +2,8 @@ package org.steelworks.ops.status;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
@@ -109,11 +107,11 @@ final class AttentionRule {
     // ---- nodes
 
     private void nodes() {
-        Set<String> names = new HashSet<>();
+
         int control = 0;
         for (ClusterView.Member member : facts.members()) {
-            names.add(member.node());
-            Long since = facts.missingMs().get(member.address());
+
+            Long since = facts.unreachableMs().get(member.address());
             if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
                 add(Kind.NODE_UNREACHABLE, member.node(), since, "", member.node(), member.address());
             }
@@ -123,12 +121,11 @@ final class AttentionRule {
                     ? 1
                     : 0;
         }
-        facts.missingMs().forEach((name, since) -> {
-            boolean address = name.contains("://");
-            if (!address && !names.contains(name) && now - since < FAILED_FOR_MS) {
-                add(Kind.NODE_LOST, name, since, "", name);
+        for (KnownNode node : facts.missing()) {
+            if (node.state() == KnownNode.State.LOST) {
+                add(Kind.NODE_LOST, node.name(), node.sinceMs(), "", node.name());
             }
-        });
+        }
         int wanted =
                 facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
         if (control < wanted && !facts.members().isEmpty()) {

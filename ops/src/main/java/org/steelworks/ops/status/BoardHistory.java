@@ -18,7 +18,7 @@ final class BoardHistory {
 
     private final Map<String, RunFacts> runs = new HashMap<>();
     private final Map<String, Deque<Long>> workerEnds = new HashMap<>();
-    private final Map<String, Long> missing = new HashMap<>();
+    private final Map<String, Long> unreachable = new HashMap<>();
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
     private ClusterFacts.Scheduler scheduler;
@@ -78,24 +78,20 @@ final class BoardHistory {
         Set<String> gone = new HashSet<>();
         for (ClusterView.Member member : before) {
             gone.add(member.node());
-            if (!member.reachable() || member.status().equals("down")) {
-                // taken back below where it is there still or again
-                missing.putIfAbsent(member.node(), nowMs);
-            }
         }
         Set<String> addresses = new HashSet<>();
         for (ClusterView.Member member : now) {
             gone.remove(member.node());
-            missing.remove(member.node());
+
             addresses.add(member.address());
             if (member.reachable()) {
-                missing.remove(member.address());
+                unreachable.remove(member.address());
             } else {
-                missing.putIfAbsent(member.address(), nowMs);
+                unreachable.putIfAbsent(member.address(), nowMs);
             }
         }
         gone.forEach(refusedWorkers::forgetNode);
-        missing.keySet().removeIf(name -> name.contains("://") && !addresses.contains(name));
+        unreachable.keySet().retainAll(addresses);
         return gone;
     }
 
@@ -105,6 +101,7 @@ final class BoardHistory {
 
     ClusterFacts facts(
             List<ClusterView.Member> members,
+            List<KnownNode> missing,
             List<JoinRefusals.Refusal> refused,
             List<NodeFigures> nodes,
             List<WorkerView> workers,
@@ -121,8 +118,9 @@ final class BoardHistory {
         return new ClusterFacts(
                 scheduler,
                 members,
-                refused,
                 missing,
+                refused,
+                unreachable,
                 nodes,
                 workers,
                 lately,

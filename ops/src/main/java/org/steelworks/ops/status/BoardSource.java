@@ -50,4 +50,9 @@ final class BoardSource implements ClusterStateSource {
                     return NotUsed.getInstance();
                 });
     }
+
+    @Override
+    public CompletionStage<Boolean> dismiss(String node) {
+        return AskPattern.ask(board, replyTo -> new StatusBoard.Dismiss(node, replyTo), PATIENCE, system.scheduler());
+    }
 }

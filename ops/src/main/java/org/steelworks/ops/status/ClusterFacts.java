@@ -11,7 +11,8 @@ import org.steelworks.core.node.JoinRefusals;
  *
  * @param scheduler the last word of the job scheduler
  * @param refused nodes that the cluster does not let in
- * @param missingMs since when members are unreachable (by address), and others gone without having left (by name)
+ * @param missing nodes that are not members although they never left
+ * @param unreachableMs since when members are unreachable, by address
  * @param workerEnds by worker, ends of its process within {@link AttentionRule#RESTARTS_WITHIN_MS}
  * @param refusedWorkers whose workers runs go on without
  * @param slowWorkers that their runs wait for
@@ -20,8 +21,9 @@ import org.steelworks.core.node.JoinRefusals;
 record ClusterFacts(
         Scheduler scheduler,
         List<ClusterView.Member> members,
+        List<KnownNode> missing,
         List<JoinRefusals.Refusal> refused,
-        Map<String, Long> missingMs,
+        Map<String, Long> unreachableMs,
         List<NodeFigures> nodes,
         List<WorkerView> workers,
         Map<String, Integer> workerEnds,

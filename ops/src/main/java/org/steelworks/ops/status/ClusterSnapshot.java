@@ -18,6 +18,7 @@ import org.steelworks.core.node.ClusterView;
  * @param nodes what nodes read of their machines, sorted by name
  * @param runs what was seen of jobs that have not ended, by id
  * @param attentions ways in which the cluster needs a person, worst first
+ * @param missing nodes that are not members although they never left, sorted by name
  */
 public record ClusterSnapshot(
         long takenMs,
@@ -29,7 +30,8 @@ public record ClusterSnapshot(
         List<RunEvent> events,
         List<NodeFigures> nodes,
         Map<String, RunFacts> runs,
-        List<Attention> attentions) {
+        List<Attention> attentions,
+        List<KnownNode> missing) {
     public ClusterSnapshot {
         members = List.copyOf(members);
         workers = List.copyOf(workers);
@@ -39,6 +41,7 @@ public record ClusterSnapshot(
         nodes = List.copyOf(nodes);
         runs = Map.copyOf(runs);
         attentions = List.copyOf(attentions);
+        missing = List.copyOf(missing);
     }
 
     /** A cluster of which no more is known. */
@@ -50,11 +53,12 @@ public record ClusterSnapshot(
             List<JobView> jobs,
             List<ActorView> actors,
             List<RunEvent> events) {
-        this(takenMs, changeId, members, workers, jobs, actors, events, List.of(), Map.of(), List.of());
+        this(takenMs, changeId, members, workers, jobs, actors, events, List.of(), Map.of(), List.of(), List.of());
     }
 
     /** The same, still true at that time but for what needs a person. */
     ClusterSnapshot at(long nowMs, List<Attention> attentionsNow) {
-        return new ClusterSnapshot(nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, attentionsNow);
+        return new ClusterSnapshot(
+                nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, attentionsNow, missing);
     }
 }

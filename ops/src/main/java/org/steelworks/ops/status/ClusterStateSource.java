@@ -14,4 +14,7 @@ public interface ClusterStateSource {
      * stream fails.
      */
     Source<StatusChange, NotUsed> changes(long after);
+
+    /** Stops listing a missing node, on all control nodes. Completes with false if no node of that name is missing. */
+    CompletionStage<Boolean> dismiss(String node);
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.status;
 
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -9,9 +10,12 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -28,8 +32,8 @@ import org.steelworks.ops.status.StatusChange.Subject;
 /**
  * What pages and the API show: collects updates of members, workers, actors, jobs and runs in bounded memory and tells
  * subscribers each change. One per node that serves HTTP; finds the job scheduler by itself, and is found under
- * {@link #KEY} by whoever has updates. Updates may be lost or repeated; the last one of a name counts. Holds nothing that
- * is not elsewhere: a new one fills up again from the next updates.
+ * {@link #KEY} by whoever has updates. Updates may be lost or repeated; the last one of a name counts. A new board fills up
+ * again from the next updates. Only the {@link NodeRoster} is stored, and boards exchange it.
  */
 public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** Under which all boards of the cluster are registered. */
@@ -45,6 +49,12 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private static final int MAX_SUBSCRIBERS = 2_000;
     private static final int MAX_NODES = 1_000;
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+
+    /** The roster is sent again this often, because messages between nodes can be lost. */
+    private static final Duration SHARE_EVERY = Duration.ofSeconds(20);
+
+    /** This many entries of the roster fit into one message. */
+    private static final int SHARED_AT_ONCE = 200;
 
     /** Updates and requests. */
     public sealed interface Command {}
@@ -67,6 +77,15 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     public record RunHappened(RunEvent event) implements Update {}
 
     public record NodeRead(NodeFigures figures) implements Update {}
+
+    /** Part of the roster of another control node. */
+    public record NodesKnown(List<KnownNode> nodes) implements Update {}
+
+    record Dismiss(String node, ActorRef<Boolean> replyTo) implements Command {}
+
+    private record Boards(Set<ActorRef<Command>> actors) implements Command {}
+
+    private record Share() implements Command {}
 
     /** The members as this board's own node sees them; local. */
     public record MembersChanged(ClusterView view) implements Command {}
@@ -91,6 +110,12 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
     private final BoardHistory history;
+    private final NodeRoster roster;
+    private final ActorRef<RosterFile.Content> rosterFile;
+    private Set<ActorRef<Command>> boards = Set.of();
+    private Set<String> unreachable = Set.of();
+    private List<KnownNode> missing = List.of();
+    private boolean rosterUnshared;
     private final Deque<RunEvent> events = new ArrayDeque<>();
     private final Deque<StatusChange> changes = new ArrayDeque<>();
     private final Set<ActorRef<StatusChange>> subscribers = new LinkedHashSet<>();
@@ -99,13 +124,23 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private ClusterSnapshot snapshot;
     private List<Attention> attentions = List.of();
 
-    private StatusBoard(ActorContext<Command> context, Clock clock) {
+    private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
         super(context);
         this.clock = clock;
         // Wall-clock start: a reader that names a change of an earlier board is told to read everything again.
         this.changeId = clock.millis();
         this.history = new BoardHistory(clock.millis());
+        this.roster = new NodeRoster(node);
+        roster.merge(RosterFile.read(dir));
+        this.rosterFile = context.spawnAnonymous(RosterFile.writer(dir), DispatcherSelector.blocking());
         var receptionist = context.getSystem().receptionist();
+        // not a message adapter: all adapters share one reference, which a receptionist cannot watch in two roles
+        ActorRef<Command> self = context.getSelf();
+        ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
+            self.tell(new Boards(listing.getServiceInstances(KEY)));
+            return Behaviors.same();
+        }));
+        receptionist.tell(Receptionist.subscribe(KEY, listings));
         receptionist.tell(Receptionist.register(KEY, context.getSelf()));
         ActorRef<JobView> jobViews = context.messageAdapter(JobView.class, JobChanged::new);
         receptionist.tell(Receptionist.register(JobScheduler.WATCHERS, jobViews));
@@ -113,11 +148,12 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         receptionist.tell(Receptionist.register(JobScheduler.NOTICES, notices));
     }
 
-    /** A board. */
-    public static Behavior<Command> create(Clock clock) {
+    /** The board of the control node {@code node}, whose folder is {@code dir}. */
+    public static Behavior<Command> create(Clock clock, String node, Path dir) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
-            return new StatusBoard(context, clock);
+            timers.startTimerWithFixedDelay(new Share(), SHARE_EVERY);
+            return new StatusBoard(context, clock, node, dir);
         }));
     }
 
@@ -137,6 +173,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(RunHappened.class, this::onRunHappened)
                 .onMessage(NodeRead.class, this::onNodeRead)
                 .onMessage(Look.class, this::onLook)
+                .onMessage(NodesKnown.class, this::onNodesKnown)
+                .onMessage(Dismiss.class, this::onDismiss)
+                .onMessage(Boards.class, this::onBoards)
+                .onMessage(Share.class, share -> shareRoster())
                 .onMessage(Noticed.class, this::onNoticed)
                 .onMessage(MembersChanged.class, this::onMembersChanged)
                 .onMessage(GetSnapshot.class, this::onGetSnapshot)
@@ -147,9 +187,75 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onWorkerChanged(WorkerChanged changed) {
         WorkerView worker = changed.worker();
-        history.worker(workers.get(worker.id()), worker, clock.millis());
+        WorkerView before = workers.get(worker.id());
+        history.worker(before, worker, clock.millis());
         if (workers.put(worker.id(), worker)) {
-            publish(Subject.WORKER, worker.id(), worker);
+            publish(Subject.WORKER, worker.id(), shown(worker));
+        }
+        if (isDrained(worker) != (before != null && isDrained(before))) {
+            updateRoster();
+        }
+        return this;
+    }
+
+    private static boolean isDrained(WorkerView worker) {
+        return worker.state() == WorkerView.State.DRAINED;
+    }
+
+    private WorkerView shown(WorkerView worker) {
+        return WorkerRule.shown(
+                worker, worker.job() == null ? null : jobs.get(worker.job()), !unreachable.contains(worker.node()));
+    }
+
+    private void publishWorkers(Predicate<WorkerView> concerned) {
+        workers.inOrder().stream()
+                .filter(concerned)
+                .forEach(worker -> publish(Subject.WORKER, worker.id(), shown(worker)));
+    }
+
+    private Behavior<Command> onNodesKnown(NodesKnown known) {
+        roster.merge(known.nodes());
+        updateRoster();
+        return this;
+    }
+
+    private Behavior<Command> onDismiss(Dismiss dismiss) {
+        boolean dismissed = roster.dismiss(dismiss.node());
+        onLook(new Look());
+        dismiss.replyTo().tell(dismissed);
+        return this;
+    }
+
+    private Behavior<Command> onBoards(Boards next) {
+        boards = next.actors();
+        return shareRoster();
+    }
+
+    private void updateRoster() {
+        Set<String> drained = workers.inOrder().stream()
+                .filter(StatusBoard::isDrained)
+                .map(WorkerView::node)
+                .collect(Collectors.toSet());
+        roster.update(members.members(), drained, clock.millis());
+        if (roster.takeChanged()) {
+            rosterFile.tell(new RosterFile.Content(roster.all()));
+            rosterUnshared = true;
+        }
+        if (!roster.missing().equals(missing)) {
+            missing = roster.missing();
+            publish(Subject.MEMBERS, "", members.members());
+        }
+    }
+
+    private Behavior<Command> shareRoster() {
+        rosterUnshared = false;
+        List<KnownNode> all = roster.all();
+        for (int from = 0; from < all.size(); from += SHARED_AT_ONCE) {
+            NodesKnown part =
+                    new NodesKnown(List.copyOf(all.subList(from, Math.min(all.size(), from + SHARED_AT_ONCE))));
+            boards.stream()
+                    .filter(board -> !board.equals(getContext().getSelf()))
+                    .forEach(board -> board.tell(part));
         }
         return this;
     }
@@ -186,6 +292,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     }
 
     private Behavior<Command> onLook(Look look) {
+        updateRoster();
+        if (rosterUnshared) {
+            shareRoster();
+        }
         List<Attention> before = attentions;
         List<Attention> now = attentions();
         attentions = now;
@@ -205,6 +315,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         long now = clock.millis();
         ClusterFacts facts = history.facts(
                 members.members(),
+                roster.missing(),
                 JoinRefusals.now(),
                 nodes.sorted(Comparator.comparing(NodeFigures::node)),
                 workers.sorted(Comparator.comparing(WorkerView::id)),
@@ -242,9 +353,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             }
             return this;
         }
-        history.job(jobs.get(job.id().value()), job, clock.millis());
+        JobView before = jobs.get(job.id().value());
+        history.job(before, job, clock.millis());
         if (jobs.put(job.id().value(), job)) {
             publish(Subject.JOB, job.id().value(), job);
+        }
+        if (job.training() != null && (before == null || !job.training().equals(before.training()))) {
+            publishWorkers(worker -> job.id().value().equals(worker.job()));
         }
         return this;
     }
@@ -277,6 +392,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     .toList()
                     .forEach(actor -> onActorRemoved(new ActorRemoved(actor.node(), actor.path())));
             publish(Subject.MEMBERS, "", members.members());
+            Set<String> before = unreachable;
+            unreachable = members.members().stream()
+                    .filter(member -> !member.reachable())
+                    .map(ClusterView.Member::node)
+                    .collect(Collectors.toSet());
+            publishWorkers(worker -> before.contains(worker.node()) != unreachable.contains(worker.node()));
+            updateRoster();
         }
         return this;
     }
@@ -298,7 +420,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     clock.millis(),
                     changeId,
                     members.members(),
-                    workers.sorted(Comparator.comparing(WorkerView::node).thenComparing(WorkerView::id)),
+                    workers.sorted(Comparator.comparing(WorkerView::node).thenComparing(WorkerView::id)).stream()
+                            .map(this::shown)
+                            .toList(),
                     new ArrayList<>(jobs.inOrder()),
                     actors.sorted(Comparator.comparing(ActorView::role)
                             .thenComparing(ActorView::node)
@@ -306,7 +430,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     new ArrayList<>(events),
                     nodes.sorted(Comparator.comparing(NodeFigures::node)),
                     history.runs(),
-                    List.of());
+                    List.of(),
+                    roster.missing());
         }
         get.replyTo().tell(snapshot.at(clock.millis(), attentions()));
         return this;

@@ -41,7 +41,7 @@ public record WorkerView(
         CATCHING_UP,
         /** Member of a run's generation. */
         RUNNING,
-        /** Its process ended; another one follows. */
+        /** Its process ended and another one follows, or its node does not answer. */
         LOST,
         /** Its process ended and none follows. */
         STOPPED,

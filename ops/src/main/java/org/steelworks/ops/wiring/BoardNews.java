@@ -7,9 +7,6 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
-import org.steelworks.core.generation.Member;
-import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.run.RunStatus;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.metrics.Meters;
@@ -21,8 +18,6 @@ import org.steelworks.ops.status.WorkerView;
 
 /** Turns what runs and worker slots say of themselves into updates of the status board. Any thread. */
 final class BoardNews {
-    /** Where a worker stands in its run. */
-    private record Place(String run, long generation, long step, String device, long progressMs) {}
 
     /** A checkpoint that takes longer than these steps is not timed. */
     private static final int KEPT_STEPS = 10_000;
@@ -31,7 +26,7 @@ final class BoardNews {
     private final Consumer<String> cleaned;
     private final Meters meters;
     private final Clock clock;
-    private final Map<String, Place> places = new ConcurrentHashMap<>();
+
     private final Map<String, WorkerView> workers = new ConcurrentHashMap<>();
     private final Map<String, SlotStatus> slots = new ConcurrentHashMap<>();
     /** When the last steps of each run were decided: its checkpoints begin there. */
@@ -51,15 +46,9 @@ final class BoardNews {
             notice(noticed);
         } else if (news instanceof RunNews.Told told) {
             told(told);
-        } else if (news instanceof RunNews.Changed changed) {
-            members(changed.status());
+
         } else if (news instanceof RunNews.Stepped stepped) {
-            long step = stepped.progress().step();
-            decided(stepped.run().value(), step);
-            places.replaceAll((worker, place) -> place.run.equals(stepped.run().value())
-                    ? new Place(place.run, place.generation, step, place.device, clock.millis())
-                    : place);
-            workers.keySet().forEach(this::tellWorker);
+            decided(stepped.run().value(), stepped.progress().step());
         }
     }
 
@@ -116,17 +105,6 @@ final class BoardNews {
         }
     }
 
-    private void members(RunStatus status) {
-        String run = status.run().value();
-        places.values().removeIf(place -> place.run.equals(run));
-        for (Member member : status.members()) {
-            places.put(
-                    member.worker().toString(),
-                    new Place(run, status.generation(), Math.max(status.step(), 0), status.device(), clock.millis()));
-        }
-        workers.keySet().forEach(this::tellWorker);
-    }
-
     /** What a slot of this node says. */
     void slot(SlotStatus status) {
         String id = status.worker().toString();
@@ -139,59 +117,32 @@ final class BoardNews {
         long changed = before != null && before.state() == state && before.pid() == status.pid()
                 ? before.changedMs()
                 : clock.millis();
-        workers.put(
+        boolean running = state == WorkerView.State.RUNNING;
+        WorkerView worker = new WorkerView(
                 id,
-                new WorkerView(
-                        id,
-                        status.worker().node(),
-                        status.pid(),
-                        device(TrainSpec.Device.CPU.key(), status.worker()),
-                        status.run().isEmpty() ? null : status.run(),
-                        state,
-                        status.step(),
-                        status.generation(),
-                        status.restarts(),
-                        status.lastFailure().isEmpty() ? null : status.lastFailure(),
-                        changed,
-                        status.lastProgress() == null
-                                ? 0
-                                : status.lastProgress().toEpochMilli()));
-        tellWorker(id);
-    }
-
-    private static String device(String kind, WorkerId worker) {
-        return kind + ":" + worker.slot();
+                status.worker().node(),
+                status.pid(),
+                TrainSpec.Device.CPU.key() + ":" + status.worker().slot(),
+                status.run().isEmpty() ? null : status.run(),
+                state,
+                running ? status.step() : 0,
+                running ? status.generation() : 0,
+                status.restarts(),
+                status.lastFailure().isEmpty() ? null : status.lastFailure(),
+                changed,
+                status.lastProgress() == null ? 0 : status.lastProgress().toEpochMilli());
+        workers.put(id, worker);
+        board.accept(new StatusBoard.WorkerChanged(worker));
     }
 
     private static WorkerView.State state(SlotStatus status) {
         return switch (status.state()) {
             case STARTING -> WorkerView.State.STARTING;
             case IDLE -> WorkerView.State.IDLE;
-            case IN_RUN -> WorkerView.State.RUNNING;
+            case IN_RUN -> status.generation() > 0 ? WorkerView.State.RUNNING : WorkerView.State.CATCHING_UP;
             case BACKOFF -> WorkerView.State.LOST;
             case FAILED -> WorkerView.State.STOPPED;
             case DRAINED -> WorkerView.State.DRAINED;
         };
-    }
-
-    private void tellWorker(String id) {
-        WorkerView worker = workers.get(id);
-        Place place = places.get(id);
-        boolean running = worker.state() == WorkerView.State.RUNNING;
-        boolean placed = place != null || worker.generation() > 0;
-        WorkerView.State state = running && !placed ? WorkerView.State.CATCHING_UP : worker.state();
-        board.accept(new StatusBoard.WorkerChanged(new WorkerView(
-                worker.id(),
-                worker.node(),
-                worker.pid(),
-                running && place != null ? device(place.device, WorkerId.parse(worker.id())) : worker.device(),
-                worker.job(),
-                state,
-                running ? place == null ? worker.step() : place.step : 0,
-                running ? place == null ? worker.generation() : place.generation : 0,
-                worker.restarts(),
-                worker.lastFailure(),
-                worker.changedMs(),
-                Math.max(worker.progressMs(), running && place != null ? place.progressMs : 0))));
     }
 }

@@ -79,7 +79,10 @@ record NodeGuardian(
         context.spawn(ActorHealthReporter.create(health), "actor-health");
         context.spawn(LetterCounter.create(meters), "letters");
         ActorRef<StatusBoard.Command> board = context.spawn(
-                health.watched(StatusBoard.Command.class, "status board", StatusBoard.create(clock)),
+                health.watched(
+                        StatusBoard.Command.class,
+                        "status board",
+                        StatusBoard.create(clock, settings.name(), settings.dir())),
                 "status-board",
                 ActorHealth.props());
         ActorRef<BoardPost.Command> post = context.spawn(BoardPost.create(), "board-post");

@@ -33,6 +33,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.http.RunningServer;
 import org.steelworks.ops.process.WorkerControl;
+import org.steelworks.ops.status.KnownNode;
 import org.steelworks.ops.status.StatusBoard;
 import org.steelworks.ops.status.WorkerView;
 
@@ -216,6 +217,23 @@ class ClusterCommandsTest {
         assertThat(unknown.exitCode()).isEqualTo(4);
         assertThat(unknown.err()).contains("no node gpu-3 with workers is in the cluster now", "There is gpu-2;");
         assertThat(steel("drain", "gpu 3").err()).contains("there is no node 'gpu 3'");
+    }
+
+    @Test
+    void shouldListALostNodeUntilItIsDismissed() throws Exception {
+        server.board.tell(new StatusBoard.NodesKnown(List.of(
+                new KnownNode("gpu-9", "pekko://steel@10.0.0.9:7701", List.of("gpu"), 1, KnownNode.State.LOST, 5))));
+        assertThat(steel("status").out())
+                .contains("Node gpu-9 is lost", "steel dismiss gpu-9")
+                .containsPattern("10.0.0.9:7701 +gpu +lost +gpu-9");
+
+        CliRun dismissed = steel("dismiss", "gpu-9");
+        assertThat(dismissed.exitCode()).as(dismissed.err()).isZero();
+        assertThat(steel("status").out()).doesNotContain("gpu-9");
+
+        CliRun again = steel("dismiss", "gpu-9");
+        assertThat(again.exitCode()).isEqualTo(4);
+        assertThat(again.err()).contains("no node named gpu-9 is missing");
     }
 
     @Test

@@ -13,7 +13,17 @@ import org.steelworks.ops.status.ClusterSnapshot;
 class AttentionSectionTest {
     private static ClusterSnapshot cluster(Attention... attentions) {
         return new ClusterSnapshot(
-                9, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(attentions));
+                9,
+                0,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(attentions),
+                List.of());
     }
 
     @ParameterizedTest

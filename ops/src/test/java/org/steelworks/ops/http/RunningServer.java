@@ -113,7 +113,7 @@ public final class RunningServer implements AutoCloseable {
                     });
                 }),
                 Clock.systemUTC()));
-        board = kit.spawn(StatusBoard.create(boardClock));
+        board = kit.spawn(StatusBoard.create(boardClock, "node-1", folder));
         tokens = Tokens.open(folder, Clock.systemUTC(), new SecureRandom());
         admin = Files.readString(tokens.tokenFile()).strip();
         var state = StatusBoard.source(board, kit.system());

@@ -71,6 +71,7 @@ class KitTest {
                 List.of(),
                 List.of(node),
                 Map.of(JOB, saved),
+                List.of(),
                 List.of());
         Map<String, Set<String>> labels = new HashMap<>();
         SERIES.matcher(meters.scrape(snapshot))

@@ -3,6 +3,7 @@ package org.steelworks.ops.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,8 +18,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ActorHealthActorTest {
+    @TempDir
+    Path dir;
+
     private final CountDownLatch hold = new CountDownLatch(1);
     private ActorTestKit kit;
     private ClusterStateSource source;
@@ -27,7 +32,7 @@ class ActorHealthActorTest {
     @BeforeEach
     void start() {
         kit = ActorTestKit.create();
-        source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC())), kit.system());
+        source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
         ActorHealth health = new ActorHealth("node-1", Clock.systemUTC());
         Behavior<String> plain = Behaviors.receiveMessage(message -> {
             if (message.equals("fail")) {

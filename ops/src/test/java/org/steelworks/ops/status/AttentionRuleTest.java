@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
@@ -24,6 +25,7 @@ class AttentionRuleTest {
             new ClusterView.Member("pekko://steel@a:1", "node-1", List.of("control", "gpu"), "up", true);
 
     private final BoardHistory history = new BoardHistory(START);
+    private final NodeRoster roster = new NodeRoster("node-1");
     private final Map<String, JobView> jobs = new HashMap<>();
     private final Map<String, WorkerView> workers = new HashMap<>();
     private final List<NodeFigures> nodes = new ArrayList<>();
@@ -38,7 +40,14 @@ class AttentionRuleTest {
 
     private List<Attention> silentAt(long ms) {
         return AttentionRule.decide(
-                history.facts(members, refused, nodes, List.copyOf(workers.values()), jobs.values(), START + ms),
+                history.facts(
+                        members,
+                        roster.missing(),
+                        refused,
+                        nodes,
+                        List.copyOf(workers.values()),
+                        jobs.values(),
+                        START + ms),
                 START + ms);
     }
 
@@ -135,6 +144,7 @@ class AttentionRuleTest {
     private void members(long ms, ClusterView.Member... now) {
         history.members(members, List.of(now), START + ms);
         members = List.of(now);
+        roster.update(members, Set.of(), START + ms);
     }
 
     private void disk(boolean shared, long total, long free) {
@@ -340,6 +350,10 @@ class AttentionRuleTest {
 
         members(30 * SECOND, CONTROL, other);
         assertThat(at(30 * SECOND)).isEmpty();
+        members(
+                35 * SECOND,
+                CONTROL,
+                new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "leaving", true));
         members(40 * SECOND, CONTROL);
         assertThat(at(40 * SECOND)).isEmpty();
     }

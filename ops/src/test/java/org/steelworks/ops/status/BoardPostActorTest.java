@@ -3,6 +3,7 @@ package org.steelworks.ops.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -11,8 +12,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BoardPostActorTest {
+    @TempDir
+    Path dir;
+
     private final ActorTestKit kit = ActorTestKit.create();
 
     @AfterEach
@@ -29,7 +34,7 @@ class BoardPostActorTest {
 
     @Test
     void shouldTellAllBoardsAndANewOneWhatIsSoAndWhatHappened() throws Exception {
-        ActorRef<StatusBoard.Command> one = kit.spawn(StatusBoard.create(Clock.systemUTC()));
+        ActorRef<StatusBoard.Command> one = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
         ActorRef<BoardPost.Command> post = kit.spawn(BoardPost.create());
         for (WorkerView.State state : List.of(WorkerView.State.STARTING, WorkerView.State.IDLE)) {
             post.tell(new BoardPost.Tell(new StatusBoard.WorkerChanged(
@@ -40,7 +45,7 @@ class BoardPostActorTest {
         post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(
                 new NodeFigures("node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), "1", "a", 0))));
 
-        ActorRef<StatusBoard.Command> late = kit.spawn(StatusBoard.create(Clock.systemUTC()));
+        ActorRef<StatusBoard.Command> late = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
 
         for (ActorRef<StatusBoard.Command> board : List.of(one, late)) {
             await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {

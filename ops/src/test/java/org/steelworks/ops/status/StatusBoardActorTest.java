@@ -2,12 +2,16 @@ package org.steelworks.ops.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,6 +25,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
@@ -30,6 +35,9 @@ import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.status.StatusChange.Subject;
 
 class StatusBoardActorTest {
+    @TempDir
+    Path dir;
+
     private static final long START = 1_700_000_000_000L;
     private static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -40,7 +48,7 @@ class StatusBoardActorTest {
     @BeforeEach
     void start() {
         kit = ActorTestKit.create();
-        board = kit.spawn(StatusBoard.create(Clock.fixed(Instant.ofEpochMilli(START), ZoneOffset.UTC)));
+        board = kit.spawn(StatusBoard.create(Clock.fixed(Instant.ofEpochMilli(START), ZoneOffset.UTC), "node-1", dir));
         source = StatusBoard.source(board, kit.system());
     }
 
@@ -96,6 +104,96 @@ class StatusBoardActorTest {
         assertThat(snapshot().workers()).isEmpty();
     }
 
+    private static StatusBoard.MembersChanged members(ClusterView.Member... others) {
+        List<ClusterView.Member> all = new ArrayList<>(List.of(others));
+        all.add(new ClusterView.Member("pekko://a", "node-1", List.of("control"), "up", true));
+        return new StatusBoard.MembersChanged(new ClusterView(all));
+    }
+
+    private static List<String> lost(ClusterStateSource state) throws Exception {
+        return state.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).attentions().stream()
+                .filter(one -> one.kind() == Attention.Kind.NODE_LOST)
+                .map(Attention::subject)
+                .toList();
+    }
+
+    @Test
+    void shouldListALostNodeAfterARestartAndOnOtherBoardsUntilOneOfThemDismissesIt(@TempDir Path otherDir)
+            throws Exception {
+        board.tell(members(new ClusterView.Member("pekko://b", "gpu-2", List.of("gpu"), "up", true)));
+        board.tell(members(new ClusterView.Member("pekko://b", "gpu-2", List.of("gpu"), "down", false)));
+        board.tell(members());
+        assertThat(lost(source)).containsExactly("gpu-2");
+        await().atMost(DEADLINE)
+                .until(() -> RosterFile.read(dir).stream().anyMatch(node -> node.state() == KnownNode.State.LOST));
+        kit.stop(board);
+
+        source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
+        assertThat(lost(source)).containsExactly("gpu-2");
+        assertThat(snapshot().attentions().get(0).sinceMs()).isEqualTo(START);
+        ClusterStateSource other =
+                StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-3", otherDir)), kit.system());
+        await().atMost(DEADLINE).until(() -> lost(other).equals(List.of("gpu-2")));
+
+        assertThat(other.dismiss("gpu-2").toCompletableFuture().get(20, TimeUnit.SECONDS))
+                .isTrue();
+        await().atMost(DEADLINE).until(() -> lost(source).isEmpty());
+        await().atMost(DEADLINE).until(() -> RosterFile.read(dir).get(0).state() == KnownNode.State.RELEASED);
+    }
+
+    @Test
+    void shouldStartWithADamagedRosterFile(@TempDir Path damaged) throws Exception {
+        for (String text : List.of("{\"nodes\": [{\"na", "{\"nodes\": [{\"name\": \"a\"}]}", "null", "")) {
+            Files.writeString(damaged.resolve(RosterFile.FILE), text);
+            assertThat(RosterFile.read(damaged)).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldTakeMembershipAndGenerationOfWorkersFromTheirJob() throws Exception {
+        long[] reported = {2, 2, 2, 0};
+        for (int i = 0; i < reported.length; i++) {
+            board.tell(new StatusBoard.WorkerChanged(new WorkerView(
+                    "gpu-" + i + "/w0",
+                    "gpu-" + i,
+                    1,
+                    "cpu:0",
+                    "j",
+                    WorkerView.State.RUNNING,
+                    30,
+                    reported[i],
+                    0,
+                    null,
+                    5,
+                    6)));
+        }
+        board.tell(new StatusBoard.JobChanged(new JobView(
+                new JobId("j"),
+                "j",
+                "pretrain",
+                JobState.RUNNING,
+                "",
+                0,
+                40,
+                99,
+                null,
+                null,
+                5,
+                2,
+                "/d",
+                1,
+                2,
+                null,
+                null,
+                0,
+                new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2))));
+
+        assertThat(snapshot().workers())
+                .map(worker -> worker.state() + " " + worker.generation() + " " + worker.step() + " " + worker.device())
+                .containsExactly(
+                        "RUNNING 5 40 cuda:0", "RUNNING 5 40 cuda:0", "LOST 0 0 cpu:0", "CATCHING_UP 0 0 cpu:0");
+    }
+
     @Test
     void shouldBeFoundByTheJobScheduler() {
         TestProbe<org.apache.pekko.actor.typed.receptionist.Receptionist.Listing> listings =
@@ -139,7 +237,7 @@ class StatusBoardActorTest {
                 return Instant.ofEpochMilli(now.get());
             }
         };
-        source = StatusBoard.source(kit.spawn(StatusBoard.create(clock)), kit.system());
+        source = StatusBoard.source(kit.spawn(StatusBoard.create(clock, "node-1", dir)), kit.system());
         assertThat(snapshot().attentions()).isEmpty();
         SinkQueueWithCancel<StatusChange> queue = source.changes(START).runWith(Sink.queue(), kit.system());
 

@@ -7,12 +7,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.run.RunProgress;
-import org.steelworks.core.run.RunStatus;
-import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.process.SlotStatus;
@@ -21,21 +18,6 @@ import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.StatusBoard;
 
 class BoardNewsTest {
-    @Test
-    void shouldNameTheDeviceThatAWorkersRunComputesOn() {
-        List<StatusBoard.Update> updates = new ArrayList<>();
-        BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
-        WorkerId worker = WorkerId.parse("n/w3");
-
-        news.slot(new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", "", Instant.EPOCH, 0, 0, 0, 0));
-        assertThat(device(updates)).isEqualTo("cpu:3");
-
-        RunId run = new RunId("r");
-        RunStatus status = new RunStatus(
-                run, CoordinatorMachine.Phase.RUNNING, 1, List.of(new Member(worker, 1)), 1, 0, "cuda", "");
-        news.run(new RunNews.Changed(run, status));
-        assertThat(device(updates)).isEqualTo("cuda:3");
-    }
 
     @Test
     void shouldShowWhereAWorkerIsWhoseRunAnotherNodeCoordinates() {
@@ -50,11 +32,6 @@ class BoardNewsTest {
                         .map(update -> ((StatusBoard.WorkerChanged) update).worker())
                         .map(view -> view.state() + " " + view.generation() + " " + view.step()))
                 .containsExactly("CATCHING_UP 0 0", "RUNNING 4 120");
-    }
-
-    private static String device(List<StatusBoard.Update> updates) {
-        StatusBoard.Update last = updates.get(updates.size() - 1);
-        return ((StatusBoard.WorkerChanged) last).worker().device();
     }
 
     @Test

@@ -184,6 +184,11 @@ public final class CoordinatorMachine {
         return history.accepted();
     }
 
+    /** Whether a worker has registered and has not been lost since. */
+    public boolean isRegistered(Member member) {
+        return registered.contains(member);
+    }
+
     // ---- recovery of the coordinator itself
 
     /**

@@ -24,6 +24,7 @@ public record RunNotice(Type type, long generation, String worker, long step, St
         GENERATION,
         READY,
         RECOVERED,
+        ROLLBACK,
         OVERDUE,
         NON_FINITE,
         DIFFERS,
