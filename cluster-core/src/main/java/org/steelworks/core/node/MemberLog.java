@@ -47,7 +47,11 @@ final class MemberLog {
                     return Behaviors.same();
                 })
                 .onMessage(MemberDowned.class, event -> {
-                    if (!event.member().equals(cluster.selfMember())) {
+                    if (event.member().equals(cluster.selfMember())) {
+                        LOG.warn(
+                                "Node {} is out of the cluster; the node that decided this has logged the reason",
+                                name(event.member()));
+                    } else {
                         if (givenUp.size() < MOST_GIVEN_UP) {
                             givenUp.add(name(event.member()));
                         }
@@ -66,7 +70,7 @@ final class MemberLog {
                 .build();
     }
 
-    private static String name(Member member) {
+    static String name(Member member) {
         String address = member.address().hostPort().replaceFirst(".*@", "");
         return NodeSettings.nodeName(member.getRoles(), address) + " at " + address;
     }

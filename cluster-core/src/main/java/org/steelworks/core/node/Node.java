@@ -29,6 +29,7 @@ import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.Leave;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.protocol.WireProtocol;
 
 /**
  * The control process of one machine: keeps an actor system that is a member of the cluster. A system that ends without
@@ -272,7 +273,11 @@ public final class Node implements AutoCloseable {
             return;
         }
         if (wasRefused()) {
-            // JoinRefusals has said why
+            String older = ProtocolRule.refusedByOlder(WireProtocol.version(), settings.name());
+            String known = JoinRefusals.reason(settings.name());
+            if (!nameTaken && (known.isEmpty() || known.equals(older))) {
+                JoinRefusals.add(settings.name(), older);
+            }
             renewAfter(REFUSED_PAUSE);
             return;
         }

@@ -131,7 +131,7 @@ public record NodeSettings(
         values.put("pekko.remote.artery.canonical.port", port);
         values.put(ROLES, List.copyOf(roles));
         values.put(ProtocolCheck.PROTOCOL, WireProtocol.version());
-        values.put("pekko.cluster.split-brain-resolver.stable-after", stable.toMillis() + "ms");
+        values.put(ControlDowning.STABLE_AFTER, stable.toMillis() + "ms");
         values.put(
                 "pekko.cluster.failure-detector.acceptable-heartbeat-pause",
                 cluster.getDuration("heartbeat-pause").toMillis() + "ms");

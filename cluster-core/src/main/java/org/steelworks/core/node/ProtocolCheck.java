@@ -20,10 +20,12 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
     private static final String NAME = "steel.node.name";
     /** Never sent to others, and missing in what a member's check is given of its own settings. */
     private static final String OWN = "steel.node.dir";
+    /** Members of older versions read this from every join request, and fail without it. */
+    private static final String DOWNING = "pekko.cluster.downing-provider-class";
 
     @Override
     public Seq<String> requiredKeys() {
-        return CollectionConverters.asScala(List.of(PROTOCOL, NAME)).toSeq();
+        return CollectionConverters.asScala(List.of(PROTOCOL, NAME, DOWNING)).toSeq();
     }
 
     @Override

@@ -20,4 +20,11 @@ final class ProtocolRule {
                 + (cluster.isEmpty() ? "one of before there were numbers" : "of " + member + " " + cluster)
                 + ": run the same version of steel on both machines (steel version)";
     }
+
+    /** The reason when a member has refused the node without naming its own protocol, as members of older versions do. */
+    static String refusedByOlder(String joining, String node) {
+        return node + " speaks protocol " + joining
+                + ", and the cluster an older one, which its control node's log names"
+                + ": run the same version of steel on both machines (steel version)";
+    }
 }

@@ -10,9 +10,8 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Says when so many control nodes were given up that the rest is no majority of all. The cluster's own rule counts those that are
- * left: where three lose one another one after the other, each of two may take itself for the majority of the last two, and two clusters
- * never become one again. For control nodes.
+ * Says when so many control nodes were given up that the rest is no majority of all. {@link DowningRule} acts on broken links
+ * only: a node whose peers were all marked as down has none, and would stay a cluster of its own. For control nodes.
  */
 final class QuorumWatcher {
     /** A node that was given up because it was started again is back within this time. */

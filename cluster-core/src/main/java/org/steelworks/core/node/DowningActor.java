@@ -1,0 +1,139 @@
+package org.steelworks.core.node;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.Reachability;
+import org.apache.pekko.cluster.UniqueAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.node.DowningRule.Downing;
+import org.steelworks.core.node.DowningRule.Link;
+import org.steelworks.core.node.DowningRule.Peer;
+import org.steelworks.core.node.DowningRule.Role;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Times the broken links, carries out {@link DowningRule} and logs each decision. It reads Pekko's reachability records, because the
+ * public set of unreachable members does not say who misses whom.
+ */
+final class DowningActor extends AbstractActorWithTimers {
+    private static final Logger LOG = LoggerFactory.getLogger(DowningActor.class);
+    private static final Duration TICK = Duration.ofMillis(250);
+    /** A longer time between two ticks is a pause of this process, after which its view is out of date. */
+    private static final long LONGEST_TICK_MS = 1_000;
+
+    private record Tick() {}
+
+    private final Cluster cluster = Cluster.get(getContext().getSystem());
+    private final int quorum;
+    private final Duration stableAfter;
+    private Reachability reachability = Reachability.empty();
+    private Map<Link, Long> brokenMs = Map.of();
+    private long tickedNs = System.nanoTime();
+
+    DowningActor(int quorum, Duration stableAfter) {
+        this.quorum = quorum;
+        this.stableAfter = stableAfter;
+        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.ReachabilityChanged.class);
+        getTimers().startTimerWithFixedDelay(Tick.class, new Tick(), TICK);
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(ClusterEvent.ReachabilityChanged.class, changed -> onChanged(changed.reachability()))
+                .match(Tick.class, tick -> onTick())
+                .build();
+    }
+
+    /** Pekko itself removes a member when a node asks to join under the same address. That is logged here too. */
+    private void onChanged(Reachability next) {
+        for (Member member : cluster.state().getMembers()) {
+            if (hasEnded(next, member) && !hasEnded(reachability, member)) {
+                LOG.warn(
+                        "Node {} is removed from the cluster: it has restarted, or its connection was closed permanently",
+                        MemberLog.name(member));
+            }
+        }
+        reachability = next;
+    }
+
+    private boolean hasEnded(Reachability records, Member member) {
+        return records.status(cluster.selfUniqueAddress(), member.uniqueAddress())
+                .equals(Reachability.Terminated$.MODULE$);
+    }
+
+    private void onTick() {
+        long nowNs = System.nanoTime();
+        long elapsedMs = Math.min(LONGEST_TICK_MS, TimeUnit.NANOSECONDS.toMillis(nowNs - tickedNs));
+        tickedNs = nowNs;
+        if (reachability.isAllReachable()) {
+            brokenMs = Map.of();
+            return;
+        }
+        Map<UniqueAddress, Peer> peers = oldestFirst();
+        brokenMs = timed(peers, elapsedMs);
+        Peer self = peers.get(cluster.selfUniqueAddress());
+        if (self == null) {
+            return;
+        }
+        for (Downing downing :
+                DowningRule.decide(self, List.copyOf(peers.values()), brokenMs, quorum, stableAfter.toMillis())) {
+            LOG.warn(
+                    "Node {} {} the cluster: {}",
+                    downing.peer().name(),
+                    downing.peer().equals(self) ? "leaves" : "is removed from",
+                    downing.reason());
+            peers.forEach((address, peer) -> {
+                if (peer.equals(downing.peer())) {
+                    cluster.down(address.address());
+                }
+            });
+        }
+    }
+
+    private Map<UniqueAddress, Peer> oldestFirst() {
+        List<Member> members = new ArrayList<>();
+        cluster.state().getMembers().forEach(members::add);
+        members.sort(Member.ageOrdering());
+        Map<UniqueAddress, Peer> peers = new LinkedHashMap<>();
+        members.forEach(member -> peers.put(member.uniqueAddress(), new Peer(MemberLog.name(member), role(member))));
+        return peers;
+    }
+
+    /** A joining control node votes only in a cluster of several: a single control node must not be outvoted by newcomers. */
+    private Role role(Member member) {
+        MemberStatus status = member.status();
+        if (status.equals(MemberStatus.down())) {
+            return Role.DOWNED;
+        }
+        if (!member.hasRole("control")) {
+            return Role.WORKER;
+        }
+        boolean joining = status.equals(MemberStatus.joining()) || status.equals(MemberStatus.weaklyUp());
+        return status.equals(MemberStatus.exiting()) || (joining && quorum == 1) ? Role.NON_VOTER : Role.VOTER;
+    }
+
+    private Map<Link, Long> timed(Map<UniqueAddress, Peer> peers, long elapsedMs) {
+        Map<Link, Long> next = new HashMap<>();
+        for (Reachability.Record record : CollectionConverters.asJava(reachability.records())) {
+            Peer observer = peers.get(record.observer());
+            Peer subject = peers.get(record.subject());
+            if (observer != null && subject != null && !reachability.isReachable(record.observer(), record.subject())) {
+                Link link = new Link(observer.name(), subject.name());
+                next.put(link, brokenMs.getOrDefault(link, -elapsedMs) + elapsedMs);
+            }
+        }
+        return next;
+    }
+}

@@ -1,0 +1,221 @@
+package org.steelworks.core.node;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which members one node removes from the cluster, from its view of the broken links. Only links between control nodes count
+ * against a control node. Every link has a timer of its own, so failures elsewhere never postpone a decision.
+ *
+ * <ul>
+ *   <li>A control node that does not reach a majority of the control nodes removes itself.
+ *   <li>The <i>core</i> is the largest group of control nodes that all reach each other; of equal groups, the one with the older
+ *       nodes. If the core is a majority, its members remove the other control nodes. A node outside the core waits, because its view
+ *       may be incomplete.
+ *   <li>A member of the core removes every worker machine that it cannot reach.
+ *   <li>Of two worker machines that reach the core but not each other, the oldest member of the core removes one.
+ *   <li>A worker machine that does not reach a majority of the control nodes removes itself.
+ * </ul>
+ */
+final class DowningRule {
+    enum Role {
+        /** A control node that counts for majorities. */
+        VOTER,
+        /** A control node that does not count yet, or no longer. */
+        NON_VOTER,
+        WORKER,
+        /** Already marked as down, in any role. */
+        DOWNED
+    }
+
+    /** @param name unique among the members, and readable in a log */
+    record Peer(String name, Role role) {}
+
+    /** Two members of which at least one misses the other's heartbeats. The order of the names does not matter. */
+    record Link(String one, String other) {
+        Link {
+            if (one.compareTo(other) > 0) {
+                String first = other;
+                other = one;
+                one = first;
+            }
+        }
+    }
+
+    record Downing(Peer peer, String reason) {}
+
+    private final Peer self;
+    private final List<Peer> members;
+    private final List<Peer> voters;
+    private final Map<Link, Long> brokenMs;
+    private final int quorum;
+    private final long stableMs;
+
+    private DowningRule(Peer self, List<Peer> members, Map<Link, Long> brokenMs, int quorum, long stableMs) {
+        this.self = self;
+        this.members = members;
+        this.voters = members.stream().filter(peer -> peer.role() == Role.VOTER).toList();
+        this.brokenMs = brokenMs;
+        this.quorum = quorum;
+        this.stableMs = stableMs;
+    }
+
+    /**
+     * @param members the oldest first, including {@code self}
+     * @param brokenMs for how long each broken link has been broken without interruption
+     * @param quorum control nodes that a cluster needs
+     * @param stableMs time after which a broken link counts as lost
+     */
+    static List<Downing> decide(Peer self, List<Peer> members, Map<Link, Long> brokenMs, int quorum, long stableMs) {
+        DowningRule rule = new DowningRule(self, members, brokenMs, quorum, stableMs);
+        return switch (self.role()) {
+            case VOTER -> rule.asVoter();
+            case NON_VOTER, WORKER -> rule.asFollower();
+            case DOWNED -> List.of();
+        };
+    }
+
+    private List<Downing> asFollower() {
+        List<Peer> reached = voters.stream().filter(voter -> !lost(self, voter)).toList();
+        boolean leaves = voters.isEmpty() ? members.stream().anyMatch(peer -> lost(self, peer)) : !isMajority(reached);
+        return leaves ? List.of(withoutMajority(reached)) : List.of();
+    }
+
+    private List<Downing> asVoter() {
+        List<Peer> reached =
+                voters.stream().filter(voter -> !broken(self, voter)).toList();
+        List<Peer> core = core(voters);
+        if (!isMajority(core) || !isMajority(reached)) {
+            if (voters.stream().noneMatch(voter -> lost(self, voter))) {
+                return List.of();
+            }
+            return List.of(
+                    isMajority(reached)
+                            ? new Downing(self, "no majority of the control nodes can all reach each other")
+                            : withoutMajority(reached));
+        }
+        if (!core.contains(self)) {
+            return List.of();
+        }
+        List<Downing> downings = new ArrayList<>();
+        for (Peer peer : members) {
+            if (peer.role() == Role.VOTER && !core.contains(peer)) {
+                outsideCore(peer, core).ifPresent(downings::add);
+            } else if (isFollower(peer) && lost(self, peer)) {
+                downings.add(new Downing(peer, noLink(List.of(self), stableMs)));
+            }
+        }
+        if (core.get(0).equals(self)) {
+            downings.addAll(betweenFollowers());
+        }
+        return downings;
+    }
+
+    private Downing withoutMajority(List<Peer> reached) {
+        List<Peer> missed =
+                voters.stream().filter(voter -> !reached.contains(voter)).toList();
+        return new Downing(
+                self,
+                missed.isEmpty()
+                        ? "no control node is left in its cluster"
+                        : "it reaches " + reached.size() + " of " + voters.size()
+                                + " control nodes, which is not a majority; it has no link to " + names(missed));
+    }
+
+    /** All of its broken links to the core must be lost: a node in the minority has then had the time to remove itself. */
+    private Optional<Downing> outsideCore(Peer voter, List<Peer> core) {
+        List<Peer> missed = core.stream().filter(peer -> broken(voter, peer)).toList();
+        return missed.stream().allMatch(peer -> lost(voter, peer))
+                ? Optional.of(new Downing(voter, noLink(missed, stableMs) + "; the majority is " + names(core)))
+                : Optional.empty();
+    }
+
+    /** Any broken link blocks joins. The wait is twice as long, so that a machine that is failing altogether is found first. */
+    private List<Downing> betweenFollowers() {
+        List<Peer> left = members.stream()
+                .filter(peer -> isFollower(peer) && voters.stream().noneMatch(voter -> broken(peer, voter)))
+                .collect(Collectors.toCollection(ArrayList::new));
+        List<Downing> downings = new ArrayList<>();
+        while (true) {
+            Optional<Peer> worst = left.stream()
+                    .filter(peer -> !longLost(peer, left).isEmpty())
+                    .max(Comparator.<Peer, Boolean>comparing(peer -> peer.role() == Role.WORKER)
+                            .thenComparingInt(peer -> longLost(peer, left).size())
+                            .thenComparingInt(members::indexOf));
+            if (worst.isEmpty()) {
+                return downings;
+            }
+            downings.add(new Downing(worst.get(), noLink(longLost(worst.get(), left), 2 * stableMs)));
+            left.remove(worst.get());
+        }
+    }
+
+    private List<Peer> longLost(Peer peer, List<Peer> others) {
+        return others.stream()
+                .filter(other -> brokenFor(peer, other) >= 2 * stableMs)
+                .toList();
+    }
+
+    /** One end of each broken link has to go: both choices are tried. */
+    private List<Peer> core(List<Peer> group) {
+        for (Peer one : group) {
+            for (Peer other : group) {
+                if (broken(one, other)) {
+                    return better(core(without(group, one)), core(without(group, other)));
+                }
+            }
+        }
+        return group;
+    }
+
+    private List<Peer> better(List<Peer> one, List<Peer> other) {
+        if (one.size() != other.size()) {
+            return one.size() > other.size() ? one : other;
+        }
+        return voters.stream()
+                .filter(voter -> one.contains(voter) != other.contains(voter))
+                .findFirst()
+                .map(oldest -> one.contains(oldest) ? one : other)
+                .orElse(one);
+    }
+
+    /** Of two equal halves, the one with the oldest node is the majority. */
+    private boolean isMajority(List<Peer> group) {
+        int twice = 2 * group.size();
+        return group.size() == voters.size()
+                || (group.size() >= quorum
+                        && (twice > voters.size() || (twice == voters.size() && group.contains(voters.get(0)))));
+    }
+
+    private static boolean isFollower(Peer peer) {
+        return peer.role() == Role.WORKER || peer.role() == Role.NON_VOTER;
+    }
+
+    private long brokenFor(Peer one, Peer other) {
+        return brokenMs.getOrDefault(new Link(one.name(), other.name()), -1L);
+    }
+
+    private boolean broken(Peer one, Peer other) {
+        return brokenFor(one, other) >= 0;
+    }
+
+    private boolean lost(Peer one, Peer other) {
+        return brokenFor(one, other) >= stableMs;
+    }
+
+    private static List<Peer> without(List<Peer> group, Peer peer) {
+        return group.stream().filter(other -> !other.equals(peer)).toList();
+    }
+
+    private static String noLink(List<Peer> to, long ms) {
+        return "its link to " + names(to) + " has been broken for " + (ms % 1000 == 0 ? ms / 1000 + " s" : ms + " ms");
+    }
+
+    private static String names(List<Peer> peers) {
+        return peers.stream().map(Peer::name).collect(Collectors.joining(" and "));
+    }
+}
