@@ -10,6 +10,7 @@ import org.steelworks.core.id.JobId;
 @JsonSubTypes({
     @JsonSubTypes.Type(value = JobAnswer.Accepted.class, name = "accepted"),
     @JsonSubTypes.Type(value = JobAnswer.Found.class, name = "found"),
+    @JsonSubTypes.Type(value = JobAnswer.RecipeText.class, name = "recipe-text"),
     @JsonSubTypes.Type(value = JobAnswer.Listed.class, name = "listed"),
     @JsonSubTypes.Type(value = JobAnswer.DataAdded.class, name = "data-added"),
     @JsonSubTypes.Type(value = JobAnswer.DataMixed.class, name = "data-mixed"),
@@ -21,6 +22,8 @@ public sealed interface JobAnswer extends JobMessage {
     record Accepted(JobView job, boolean created) implements JobAnswer {}
 
     record Found(JobView job) implements JobAnswer {}
+
+    record RecipeText(String text) implements JobAnswer {}
 
     /** A page of jobs in order of submission; {@code next} is the id to go on after, null at the end. */
     record Listed(List<JobView> jobs, String next) implements JobAnswer {

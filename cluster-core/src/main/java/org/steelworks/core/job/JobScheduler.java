@@ -151,6 +151,9 @@ public final class JobScheduler {
     /** One job. */
     public record Get(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
+    /** The resolved recipe of a job; answered with {@link JobAnswer.RecipeText}. */
+    public record GetRecipe(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
+
     /** A page of jobs behind {@code after} (null: from the first). */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 

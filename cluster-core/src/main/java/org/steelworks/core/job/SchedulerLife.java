@@ -113,6 +113,7 @@ final class SchedulerLife extends AbstractBehavior<Command> {
         return newReceiveBuilder()
                 .onMessage(Change.class, this::onChange)
                 .onMessage(JobScheduler.Get.class, this::onRead)
+                .onMessage(JobScheduler.GetRecipe.class, this::onRead)
                 .onMessage(JobScheduler.ListJobs.class, this::onRead)
                 .onMessage(JobScheduler.AddData.class, this::onRead)
                 .onMessage(JobScheduler.MixData.class, this::onRead)
@@ -457,6 +458,8 @@ final class SchedulerLife extends AbstractBehavior<Command> {
             }
         } else if (command instanceof JobScheduler.Get get) {
             get.replyTo().tell(table == null ? journal.refusal() : found(get.job()));
+        } else if (command instanceof JobScheduler.GetRecipe get) {
+            get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
         } else if (command instanceof JobScheduler.ListJobs list) {
             list.replyTo().tell(table == null ? journal.refusal() : page(list));
         } else if (command instanceof JobScheduler.AddData add) {
@@ -540,6 +543,11 @@ final class SchedulerLife extends AbstractBehavior<Command> {
 
     private JobAnswer found(JobId id) {
         return table.find(id) == null ? ChangeRule.unknown(id).answer() : new JobAnswer.Found(view(id));
+    }
+
+    private JobAnswer recipeText(JobId id) {
+        Job job = table.find(id);
+        return job == null ? ChangeRule.unknown(id).answer() : new JobAnswer.RecipeText(job.recipe());
     }
 
     private JobAnswer page(JobScheduler.ListJobs list) {

@@ -110,6 +110,8 @@ class JobSerializationTest {
         kit.serializationTestKit().verifySerialization(new SchedulerNotice("n", false, "why", 7), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Accepted(view, true), true);
+        kit.serializationTestKit().verifySerialization(new JobScheduler.GetRecipe(new JobId("j"), replyTo), true);
+        kit.serializationTestKit().verifySerialization(new JobAnswer.RecipeText("kind: sft\n"), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Listed(List.of(view), "j"), true);
         kit.serializationTestKit()
                 .verifySerialization(new JobAnswer.Refused(JobAnswer.Cause.NOT_FOUND, "r", "h"), true);

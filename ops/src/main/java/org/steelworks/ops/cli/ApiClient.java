@@ -15,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,15 +26,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.ops.upload.UploadId;
 
 /**
  * Asks a cluster's API. Every failure is a {@link CommandFailure} with the exit code of its kind: a cluster that does not
- * answer, a token it refuses, a job it does not know. Blocks, at most a minute for each control node.
+ * answer, a token it refuses, a job it does not know. Blocks, at most a minute without progress for each control node.
  */
 final class ApiClient {
+    static final String UPLOADS = "/api/v1/uploads";
+
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration ANSWER = Duration.ofSeconds(60);
     private static final int PAGE = 200;
@@ -172,6 +177,35 @@ final class ApiClient {
         return json(send(request(TOKENS + "/" + id).DELETE()));
     }
 
+    /** Whether a job of this token can read a path of the cluster, and what the cluster sees there. */
+    JsonNode inPlace(Path path, String identity) {
+        return at(UPLOADS + "/in-place?identity=" + identity + "&path=" + encoded(path.toString()));
+    }
+
+    JsonNode removeUpload(String id) {
+        if (!UploadId.isId(id)) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND, "there is no upload '" + id + "'; steel uploads ls lists them");
+        }
+        return json(send(request(UPLOADS + "/" + id).DELETE()));
+    }
+
+    /**
+     * Sends a body for as long as the connection takes bytes of it. If the control node does not answer, the call fails and the
+     * next call asks the next node.
+     */
+    JsonNode stream(String method, String path, WatchedBody body) {
+        try {
+            return json(sendHere(request(path).method(method, body.publisher()), body::taken));
+        } catch (CommandFailure failure) {
+            if (failure.getCause() instanceof IOException || failure.getCause() instanceof TimeoutException) {
+                addresses.add(cluster);
+                cluster = addresses.remove();
+            }
+            throw failure;
+        }
+    }
+
     /** What a job's log has from a byte offset on, at most about a MiB. */
     LogPart log(String id, long offset) {
         HttpResponse<byte[]> answer =
@@ -230,9 +264,32 @@ final class ApiClient {
     }
 
     private HttpResponse<byte[]> sendHere(HttpRequest.Builder request) {
+        return sendHere(request, () -> 0);
+    }
+
+    /** Waits until {@code progress} has not changed for {@link #ANSWER}. */
+    private static <T> T awaited(CompletableFuture<T> answer, LongSupplier progress)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        long seen = progress.getAsLong();
+        for (long silent = 1; ; silent++) {
+            try {
+                return answer.get(1, TimeUnit.SECONDS);
+            } catch (TimeoutException e) {
+                long now = progress.getAsLong();
+                if (now != seen) {
+                    seen = now;
+                    silent = 0;
+                } else if (silent >= ANSWER.toSeconds()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private HttpResponse<byte[]> sendHere(HttpRequest.Builder request, LongSupplier progress) {
         CompletableFuture<HttpResponse<byte[]>> answer = http.sendAsync(request.build(), BodyHandlers.ofByteArray());
         try {
-            HttpResponse<byte[]> response = answer.get(ANSWER.toSeconds(), TimeUnit.SECONDS);
+            HttpResponse<byte[]> response = awaited(answer, progress);
             if (response.statusCode() / 100 != 2) {
                 throw refused(response);
             }

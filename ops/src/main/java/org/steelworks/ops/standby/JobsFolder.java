@@ -22,10 +22,11 @@ import org.steelworks.ops.run.FolderLock;
 import org.steelworks.ops.standby.StandbyProtocol.Change;
 import org.steelworks.ops.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.standby.StandbyProtocol.Piece;
+import org.steelworks.ops.upload.UploadSettings;
 
 /**
  * This node's folder of jobs, as others copy it: a run is called by its path in it. Cleanings are left out: their texts are
- * where all data nodes see them. Used by one thread.
+ * where all data nodes see them. So are uploads, which {@link UploadHost} copies. Used by one thread.
  */
 final class JobsFolder implements Source {
     /** Entries of a page. */
@@ -76,7 +77,7 @@ final class JobsFolder implements Source {
         TreeSet<String> runs = new TreeSet<>();
         for (Path job : folders(dir)) {
             String name = job.getFileName().toString();
-            if (!isCleaning(name)) {
+            if (!isCleaning(name) && !name.equals(UploadSettings.FOLDER)) {
                 runs.add(name);
                 // the stages of a pipeline
                 for (Path stage : folders(job)) {

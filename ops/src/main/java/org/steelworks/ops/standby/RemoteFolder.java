@@ -62,8 +62,12 @@ record RemoteFolder(ActorSystem<?> system, ActorRef<ToHost> host) implements Sou
     }
 
     private <T> T ask(Function<ActorRef<T>, ToHost> message) throws IOException {
+        return ask(system, host, message);
+    }
+
+    static <M, T> T ask(ActorSystem<?> system, ActorRef<M> host, Function<ActorRef<T>, M> message) throws IOException {
         try {
-            return AskPattern.<ToHost, T>ask(host, message::apply, ANSWER_WITHIN, system.scheduler())
+            return AskPattern.<M, T>ask(host, message::apply, ANSWER_WITHIN, system.scheduler())
                     .toCompletableFuture()
                     .get(2 * ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {

@@ -1,0 +1,50 @@
+package org.steelworks.ops.upload;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the uploads that jobs need, fetches those that this node missed while it was away, and lets the others expire. Removes
+ * nothing while the scheduler does not answer. Blocks.
+ */
+public record UploadSweep(UploadStore store, UploadUsers users, UploadCopies copies) implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(UploadSweep.class);
+    private static final Duration FIRST_AFTER = Duration.ofSeconds(30);
+    private static final Duration EVERY = Duration.ofMinutes(2);
+
+    /** Repeats the sweep until the actor system ends. */
+    public void schedule(ActorSystem<?> system) {
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        FIRST_AFTER, EVERY, this, system.dispatchers().lookup(DispatcherSelector.blocking()));
+    }
+
+    @Override
+    public void run() {
+        try {
+            List<UploadId> stored = store.all();
+            if (stored.isEmpty() && copies.equals(UploadCopies.NONE)) {
+                return;
+            }
+            Set<UploadId> needed = users.find().keySet();
+            for (UploadId upload : needed) {
+                if (!store.use(upload)) {
+                    copies.fetch(upload);
+                }
+            }
+            for (UploadId upload : stored) {
+                if (!needed.contains(upload) && store.expire(upload)) {
+                    LOG.info("Upload {}/{} expired and was removed", upload.space(), upload.id());
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("The check for expired uploads failed and will be repeated: {}", e.toString());
+        }
+    }
+}
