@@ -242,7 +242,7 @@
             <id>toolchain</id><goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireJavaVersion><version>[17,18)</version><message>Steelworks builds with JDK 17: set JAVA_HOME to one.</message></requireJavaVersion>
+                <requireJavaVersion><version>[17,)</version><message>Steelworks builds with JDK 17 or newer: set JAVA_HOME to one.</message></requireJavaVersion>
                 <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
                 <requirePluginVersions><unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList></requirePluginVersions>
               </rules>
@@ -262,6 +262,25 @@
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties><surefire.excludedGroups>goldens,real</surefire.excludedGroups></properties>
+    </profile>
+    <profile>
+      <!-- Error Prone and the formatter use javac's internals, which change with each JDK: they run on JDK 17 only. -->
+      <id>newer-jdk</id>
+      <activation><jdk>[18,)</jdk></activation>
+      <properties><spotless.check.skip>true</spotless.check.skip></properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.self="override"><arg>-XDstringConcat=inline</arg></compilerArgs>
+                <annotationProcessorPaths combine.self="override"/>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
   </profiles>
 </project>

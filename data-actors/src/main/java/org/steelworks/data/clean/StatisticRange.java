@@ -1,5 +1,6 @@
 package org.steelworks.data.clean;
 
+import com.fasterxml.jackson.core.io.NumberOutput;
 /**
  * The values of one statistic that a filter keeps: {@code min <= value <= max}, compared as doubles.
  *
@@ -37,6 +38,6 @@ public record StatisticRange(String statistic, String minName, double min, Strin
     private static String number(double value) {
         return value == Math.rint(value) && Math.abs(value) < 1e15
                 ? Long.toString((long) value)
-                : Double.toString(value);
+                : NumberOutput.toString(value, true);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.data.encoding;
 
+import org.steelworks.data.text.Unicode13;
 import com.ibm.icu.text.Transliterator;
 import java.util.BitSet;
 
@@ -132,7 +133,7 @@ final class Everyday {
         }
         boolean capital = (c >= 0x410 && c <= 0x42F) || c == 0x401;
         return capital
-                ? at == 0 || !Character.isLetter(text.charAt(at - 1))
+                ? at == 0 || !Unicode13.LETTERS.contains(text.charAt(at - 1))
                 : isTypographic(c) || c == 0xAB || c == 0xBB;
     }
 

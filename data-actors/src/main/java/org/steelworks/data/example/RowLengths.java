@@ -127,7 +127,7 @@ public final class RowLengths {
         for (var entry : weights.entrySet()) {
             cumulative += entry.getValue();
             boolean last = entry.getKey().equals(weights.lastKey());
-            double upTo = last ? 1 : Math.pow(cumulative / total, draws);
+            double upTo = last ? 1 : StrictMath.pow(cumulative / total, draws);
             expected += entry.getKey() * (upTo - below);
             below = upTo;
         }

@@ -1,5 +1,6 @@
 package org.steelworks.data.raw;
 
+import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.List;
@@ -84,8 +85,9 @@ final class TableColumn implements TableCells {
                     row.string(values.getBinary().getBytesUnsafe());
                 case INT32 -> row.literal(Integer.toString(values.getInteger()));
                 case INT64 -> row.literal(Long.toString(values.getLong()));
-                case FLOAT -> row.literal(Float.toString(values.getFloat()));
-                case DOUBLE -> row.literal(Double.toString(values.getDouble()));
+                // Float.toString and Double.toString print other digits since Java 19
+                case FLOAT -> row.literal(NumberOutput.toString(values.getFloat(), true));
+                case DOUBLE -> row.literal(NumberOutput.toString(values.getDouble(), true));
                 case BOOLEAN -> row.literal(Boolean.toString(values.getBoolean()));
                 case INT96 -> row.literal("null");
             }

@@ -14,7 +14,7 @@ public final class IpScanner {
     private static final String OCTET = "(?:1[0-9][0-9]|2[0-4][0-9]|25[0-5]|[1-9][0-9]|[0-9])";
     private static final String DOTTED = "(?:1[0-9][0-9]\\.|2[0-4][0-9]\\.|25[0-5]\\.|[1-9][0-9]\\.|[0-9]\\.)";
     /** Decimal digits of any script count in the hexadecimal groups. */
-    private static final String GROUP = "[\\p{Nd}a-fA-F]{1,4}";
+    private static final String GROUP = "[" + Unicode13.DIGIT_CLASS + "a-fA-F]{1,4}";
 
     private static final Pattern ADDRESS = Pattern.compile(DOTTED + "{3}" + OCTET + "|(?:" + GROUP + ":){7}" + GROUP);
 

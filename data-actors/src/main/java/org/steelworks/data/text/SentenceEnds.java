@@ -51,7 +51,7 @@ public final class SentenceEnds {
 
     /** Whether the ASCII marks from {@code mark} on end a sentence, whose next one would begin at {@code next}. */
     private static boolean ends(char[] line, int from, int to, int mark, int next, boolean stop) {
-        if (Character.isIdeographic(line[next])) {
+        if (Unicode13.IDEOGRAPHS.contains(line[next])) {
             return true;
         }
         if (!PythonCharacters.isSpace(line[next])) {
@@ -61,16 +61,16 @@ public final class SentenceEnds {
         while (word < to && PythonCharacters.isSpace(line[word])) {
             word++;
         }
-        boolean goesOn = word < to && (Character.isLowerCase(line[word]) || Character.isDigit(line[word]));
+        boolean goesOn = word < to && (Unicode13.LOWERCASE.contains(line[word]) || Unicode13.DIGITS.contains(line[word]));
         return !stop || (!goesOn && !isAbbreviation(line, from, mark));
     }
 
     private static boolean isAbbreviation(char[] line, int from, int mark) {
         int start = mark;
-        while (start > from && mark - start <= SHORT_WORD && Character.isLetter(line[start - 1])) {
+        while (start > from && mark - start <= SHORT_WORD && Unicode13.LETTERS.contains(line[start - 1])) {
             start--;
         }
         int letters = mark - start;
-        return letters == 1 || (letters > 1 && letters <= SHORT_WORD && Character.isUpperCase(line[start]));
+        return letters == 1 || (letters > 1 && letters <= SHORT_WORD && Unicode13.UPPERCASE.contains(line[start]));
     }
 }

@@ -21,6 +21,8 @@ import org.steelworks.ops.process.CudaDevices;
 
 /** The checks of {@code steel doctor}. Each says what it found; what is wrong comes with the advice. */
 final class MachineCheck {
+    private static final int NEWEST_TESTED_JAVA = 25;
+
     private static final long GIB = 1L << 30;
     private static final long LITTLE_MEMORY = 4 * GIB;
     private static final long LITTLE_SHARED_MEMORY = GIB / 4;
@@ -72,13 +74,13 @@ final class MachineCheck {
     private static Finding java() {
         int feature = Runtime.version().feature();
         String found = Runtime.version() + " at " + System.getProperty("java.home");
-        return feature == 17
+        return feature <= NEWEST_TESTED_JAVA
                 ? new Finding("java", Finding.State.OK, found, "")
                 : new Finding(
                         "java",
                         Finding.State.WARNING,
                         found,
-                        "built and tested with JDK 17: set STEEL_JAVA_HOME to one");
+                        "newer than the tested versions, 17 and " + NEWEST_TESTED_JAVA + ": if it fails, set STEEL_JAVA_HOME to one of them");
     }
 
     private static Finding memory(MachineFacts machine) {

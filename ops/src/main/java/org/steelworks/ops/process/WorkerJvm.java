@@ -27,10 +27,7 @@ public final class WorkerJvm {
     public static List<String> command(int heapMb, long directMb, List<String> jvmFlags, String mainClass) {
         List<String> arguments = new ArrayList<>();
         arguments.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
-            arguments.add("--add-opens");
-            arguments.add("java.base/" + opened + "=ALL-UNNAMED");
-        }
+        arguments.addAll(access());
         arguments.add("-Xmx" + heapMb + "m");
         // what is not a tensor is small and short-lived: collect it often instead of keeping its memory
         arguments.add("-Xmn" + YOUNG_MB + "m");
@@ -45,6 +42,19 @@ public final class WorkerJvm {
         return arguments;
     }
 
+    /** Flags that let libraries use JDK internals and native code without warnings. The launcher has the same. */
+    public static List<String> access() {
+        List<String> flags = new ArrayList<>();
+        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
+            flags.add("--add-opens");
+            flags.add("java.base/" + opened + "=ALL-UNNAMED");
+        }
+        if (Runtime.version().feature() >= 24) {
+            flags.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
+        }
+        return flags;
+    }
+
     /** Flags that start a JVM from that archive, and without a word where it is gone or does not fit. */
     public static List<String> sharedClasses() {
         String archive = System.getProperty(CLASSES, "");
@@ -53,7 +63,7 @@ public final class WorkerJvm {
                 : List.of(
                         "-Xshare:auto",
                         "-XX:SharedArchiveFile=" + archive,
-                        "-Xlog:cds*=off",
+                        Runtime.version().feature() >= 25 ? "-Xlog:cds*=off,aot*=off" : "-Xlog:cds*=off",
                         "-D" + CLASSES + "=" + archive);
     }
 

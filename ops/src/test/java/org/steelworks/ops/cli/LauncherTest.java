@@ -23,6 +23,7 @@ class LauncherTest {
     Path temporary;
 
     private Path dir;
+    private List<String> prefix = List.of();
 
     @BeforeEach
     void install() throws IOException {
@@ -51,6 +52,7 @@ class LauncherTest {
         // as nproc of coreutils does
         program("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
         ProcessBuilder builder = new ProcessBuilder("sh", dir.resolve("steel").toString(), command);
+        builder.command().addAll(0, prefix);
         builder.environment().clear();
         builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("STEEL_JAVA_HOME", dir.resolve("jdk").toString());
@@ -95,6 +97,29 @@ class LauncherTest {
         write("sys/fs/cgroup/job/cpu.max", "350000 100000\n");
 
         assertThat(flags(64, "prepare")).contains("-Xmx2048m", "-Xmn128m", "-XX:MaxDirectMemorySize=5529m");
+    }
+
+    @Test
+    void shouldAllowNativeAccessOnlyWhereJavaWarnsOfIt() throws Exception {
+        String unsafe = "--sun-misc-unsafe-memory-access=allow";
+        write("jdk/release", "JAVA_VERSION=\"21.0.4\"\n");
+        assertThat(flags(2, "version")).contains("version").doesNotContain(unsafe);
+        write("jdk/release", "JAVA_VERSION=\"25\"\n");
+        assertThat(flags(2, "version")).contains(unsafe, "--enable-native-access=ALL-UNNAMED");
+    }
+
+    @Test
+    void shouldUseTheClassArchivesOfAnInstallationThatItCannotWrite() throws Exception {
+        Path archive = write("lib/archives/node.jsa", "");
+        assertThat(dir.resolve("lib").toFile().setWritable(false, false)).isTrue();
+        environment.put("HOME", dir.resolve("home").toString());
+        if (Files.isWritable(dir.resolve("lib"))) {
+            // root writes everywhere until it gives up that right
+            prefix = List.of("setpriv", "--bounding-set=-dac_override");
+        }
+
+        assertThat(flags(2, "node")).contains("-XX:SharedArchiveFile=" + archive);
+        assertThat(dir.resolve("home")).doesNotExist();
     }
 
     /** A container sees the host's path of its cgroup, and has that cgroup mounted as the root. */

@@ -34,9 +34,7 @@ final class SteelProcess {
         // A shell's background commands ignore SIGINT, and so would all that they start, these tests included.
         List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
-            command.addAll(List.of("--add-opens", "java.base/" + opened + "=ALL-UNNAMED"));
-        }
+        command.addAll(WorkerJvm.access());
         command.addAll(WorkerJvm.sharedClasses());
         command.addAll(flags);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), SteelMain.class.getName()));

@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.dedup;
 
+import org.steelworks.data.text.Unicode13;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.steelworks.data.clean.Deduplicator;
@@ -16,7 +17,7 @@ public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) i
     public static final String NAME = "document_deduplicator";
 
     private static final Pattern NON_CHARACTER = Pattern.compile(
-            "[\\x09-\\x0D\\x1C-\\x20\\x85\\u00A0\\u1680\\u2000-\\u200A\\u2028\\u2029\\u202F\\u205F\\u3000\\p{Nd}"
+            "[\\x09-\\x0D\\x1C-\\x20\\x85\\u00A0\\u1680\\u2000-\\u200A\\u2028\\u2029\\u202F\\u205F\\u3000" + Unicode13.DIGIT_CLASS
                     + "!-/:-@\\[-`{-~]+");
 
     @Override

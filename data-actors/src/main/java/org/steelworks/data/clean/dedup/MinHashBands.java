@@ -74,7 +74,7 @@ public final class MinHashBands {
         double sum = 0;
         for (int i = 0; i <= INTERVALS; i++) {
             double weight = i == 0 || i == INTERVALS ? 1 : 2 + 2 * (i & 1);
-            sum += weight * (1 - Math.pow(1 - Math.pow(from + i * step, rows), count));
+            sum += weight * (1 - StrictMath.pow(1 - StrictMath.pow(from + i * step, rows), count));
         }
         return sum * step / 3;
     }
