@@ -4,6 +4,7 @@ import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import org.agrona.concurrent.Agent;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.tensor.BufferSource;
@@ -24,10 +25,12 @@ public final class DataPlane implements Agent, AutoCloseable {
     private final DataPlaneCounters counters = new DataPlaneCounters();
     private final FrameSender sender;
     private final FrameReceiver receiver;
+    private final SpaceWatch space;
     private boolean closed;
 
     private DataPlane(DataPlaneContext context, DriverClient client, FrameSeal seal) {
         this.client = client;
+        this.space = new SpaceWatch(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
         this.endpoint = client.resolve(inbox);
         SharedFiles files = new SharedFiles(context.driverFolder());
@@ -95,6 +98,14 @@ public final class DataPlane implements Agent, AutoCloseable {
     /** Whether the stream of another machine is open to here at the moment. */
     public boolean isReached() {
         return receiver.isReached();
+    }
+
+    /** Why streams to or from these peers are missing, if this machine's shared memory is full; otherwise empty. */
+    public String shortage(Set<PeerId> peers) {
+        String shortage = space.shortage();
+        boolean missing = !shortage.isEmpty()
+                && (receiver.senders() < peers.size() || !peers.stream().allMatch(this::connected));
+        return missing ? shortage : "";
     }
 
     /** Items that wait for room in the peer's log. */

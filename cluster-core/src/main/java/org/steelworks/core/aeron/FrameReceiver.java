@@ -83,6 +83,11 @@ final class FrameReceiver {
         return inbox.size() > 1 && inbox.get(1).isConnected();
     }
 
+    /** Streams that are open to this inbox. */
+    int senders() {
+        return inbox.stream().mapToInt(Subscription::imageCount).sum();
+    }
+
     int partialItems() {
         return assembly.size();
     }

@@ -57,6 +57,11 @@ public final class StreamPlan {
         return 1 + slot + SLOTS * (incarnation % (Integer.MAX_VALUE / SLOTS));
     }
 
+    /** Shared memory of the largest stream, without its page of metadata. */
+    static long largestLogBytes(AeronSettings settings) {
+        return (long) TERMS_PER_LOG * Math.max(settings.ipcTermBytes(), settings.udpTermBytes());
+    }
+
     /**
      * Shared memory that all-to-all traffic takes on one machine, bytes.
      *

@@ -63,6 +63,11 @@ public final class JoinRefusals {
                 .toList();
     }
 
+    /** Whether a reason is that node and cluster speak different protocols. */
+    public static boolean isForProtocol(String reason) {
+        return reason.contains(" speaks protocol ");
+    }
+
     /** Why the node was not let in when it last tried; empty where it was. */
     public static String reason(String node) {
         return now().stream()

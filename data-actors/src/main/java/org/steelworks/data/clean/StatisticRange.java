@@ -1,6 +1,7 @@
 package org.steelworks.data.clean;
 
 import com.fasterxml.jackson.core.io.NumberOutput;
+
 /**
  * The values of one statistic that a filter keeps: {@code min <= value <= max}, compared as doubles.
  *

@@ -1,8 +1,8 @@
 package org.steelworks.data.encoding;
 
-import org.steelworks.data.text.Unicode13;
 import com.ibm.icu.text.Transliterator;
 import java.util.BitSet;
+import org.steelworks.data.text.Unicode13;
 
 /**
  * How much of a text, read in some encoding, is made of characters that people use every day. Bytes that are read in

@@ -91,7 +91,8 @@ public final class MarkupStrip {
     }
 
     private boolean isMarkup(HtmlTag tag, int at) {
-        boolean apart = at == 0 || !(Unicode13.LETTERS.contains(text.charAt(at - 1)) || Unicode13.DIGITS.contains(text.charAt(at - 1)));
+        boolean apart = at == 0
+                || !(Unicode13.LETTERS.contains(text.charAt(at - 1)) || Unicode13.DIGITS.contains(text.charAt(at - 1)));
         return tag.closes()
                 || tag.described()
                 || hasEnd(tag)

@@ -61,7 +61,8 @@ public final class SentenceEnds {
         while (word < to && PythonCharacters.isSpace(line[word])) {
             word++;
         }
-        boolean goesOn = word < to && (Unicode13.LOWERCASE.contains(line[word]) || Unicode13.DIGITS.contains(line[word]));
+        boolean goesOn =
+                word < to && (Unicode13.LOWERCASE.contains(line[word]) || Unicode13.DIGITS.contains(line[word]));
         return !stop || (!goesOn && !isAbbreviation(line, from, mark));
     }
 

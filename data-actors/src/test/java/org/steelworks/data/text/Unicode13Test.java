@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 /** The expected sums are those of the code points for which {@link Character} of Java 17 answers true. */
 class Unicode13Test {
     private static long sum(IntPredicate member) {
-        return IntStream.rangeClosed(0, Character.MAX_CODE_POINT).filter(member).asLongStream().sum();
+        return IntStream.rangeClosed(0, Character.MAX_CODE_POINT)
+                .filter(member)
+                .asLongStream()
+                .sum();
     }
 
     @Test

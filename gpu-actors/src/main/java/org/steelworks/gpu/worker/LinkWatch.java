@@ -6,7 +6,7 @@ import org.steelworks.core.aeron.Endpoint;
  * Whether the data plane between this member and the machine that feeds its run works at all. A firewall may let the control
  * link through and nothing else: the member would be taken in, complained about and started again for ever. The feed is asked
  * whether it lives by others, so its silence here is the network's. A member whose links worked once is left to overdue steps:
- * it has state. Knows no clock and no network; one thread.
+ * it has state. Streams that are missing for lack of shared memory always count. Knows no clock and no network; one thread.
  */
 final class LinkWatch {
     /** A stream is open within a fraction of a second; on an overloaded machine more than 15 s were seen. */
@@ -18,6 +18,7 @@ final class LinkWatch {
 
     private final Endpoint own;
     private Endpoint feed;
+    private String shortage = "";
     private boolean worked;
     private boolean arrives;
     private boolean stopped;
@@ -43,12 +44,14 @@ final class LinkWatch {
      *
      * @param reached whether another machine's stream is open to here
      * @param feedReads whether the feed reads this member's stream
+     * @param full why this machine has no memory for a stream that is missing, or empty
      */
-    void look(boolean reached, boolean feedReads, long nowNs) {
+    void look(boolean reached, boolean feedReads, String full, long nowNs) {
         boolean needsNone = feed == null || feed.machine().equals(own.machine());
         arrives = reached;
         worked |= reached && feedReads;
-        waitedNs = needsNone || worked ? 0 : waitedNs + Math.min(nowNs - lookedNs, LONGEST_LOOK_NS);
+        shortage = full;
+        waitedNs = full.isEmpty() && (needsNone || worked) ? 0 : waitedNs + Math.min(nowNs - lookedNs, LONGEST_LOOK_NS);
         lookedNs = nowNs;
     }
 
@@ -72,6 +75,9 @@ final class LinkWatch {
     }
 
     private String blocked() {
+        if (!shortage.isEmpty()) {
+            return shortage;
+        }
         return arrives ? blocked(feed, own) : blocked(own, feed);
     }
 

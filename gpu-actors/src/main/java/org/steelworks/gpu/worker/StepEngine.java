@@ -226,7 +226,7 @@ final class StepEngine implements StepPort {
         }
         snapshots.tick(nowNs);
         machine.onTick(nowNs);
-        links.look(plane.isReached(), plane.connected(FEED), nowNs);
+        links.look(plane.isReached(), plane.connected(FEED), plane.shortage(connected), nowNs);
         tellOfLinks(links.refusal());
     }
 

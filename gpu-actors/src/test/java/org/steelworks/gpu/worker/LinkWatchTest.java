@@ -23,12 +23,24 @@ class LinkWatchTest {
     private void pass(long ns, boolean arrives, boolean feedReads) {
         for (long end = nowNs + ns; nowNs < end; ) {
             nowNs += TICK_NS;
-            links.look(arrives, feedReads, nowNs);
+            links.look(arrives, feedReads, "", nowNs);
         }
     }
 
     private String refusal() {
         return links.refusal();
+    }
+
+    @Test
+    void shouldNameFullSharedMemoryEvenIfTheLinksWorkedBefore() {
+        pass(TICK_NS, true, true);
+        for (long end = nowNs + LinkWatch.WITHIN_NS; nowNs < end; ) {
+            assertThat(refusal()).isEmpty();
+            nowNs += TICK_NS;
+            links.look(true, true, "/dev/shm is full", nowNs);
+        }
+
+        assertThat(refusal()).isEqualTo("/dev/shm is full");
     }
 
     @Test
@@ -79,7 +91,7 @@ class LinkWatchTest {
         LinkWatch alone = new LinkWatch(OWN);
         alone.enter(NEIGHBOUR, 0);
         for (int i = 1; i < 2000; i++) {
-            alone.look(false, false, i * TICK_NS);
+            alone.look(false, false, "", i * TICK_NS);
         }
 
         assertThat(alone.stop()).isEmpty();
@@ -88,7 +100,7 @@ class LinkWatchTest {
     @Test
     void shouldNotCountItsOwnPauses() {
         nowNs += 100 * LinkWatch.WITHIN_NS;
-        links.look(false, false, nowNs);
+        links.look(false, false, "", nowNs);
 
         assertThat(refusal()).isEmpty();
     }

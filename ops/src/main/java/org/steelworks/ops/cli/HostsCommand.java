@@ -11,14 +11,18 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 import org.steelworks.ops.hosts.Fleet;
 import org.steelworks.ops.hosts.Inventory;
+import org.steelworks.ops.hosts.Readiness;
+import org.steelworks.ops.hosts.ReadinessSocket;
 import org.steelworks.ops.hosts.RemoteShell;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -32,7 +36,7 @@ import picocli.CommandLine.Spec;
         name = "hosts",
         description = "Check, start, stop and upgrade the machines that a file lists, over ssh.",
         mixinStandardHelpOptions = true,
-        synopsisSubcommandLabel = "(check | start | stop | upgrade)",
+        synopsisSubcommandLabel = "(check | start | stop | upgrade | ready)",
         footer = {
             "",
             "hosts.yaml:",
@@ -40,7 +44,7 @@ import picocli.CommandLine.Spec;
             "    node-1: {address: ops@10.0.0.1}",
             "    gpu-2: {address: ops@10.0.0.2}",
             "",
-            "docs/operations.md has its other keys, and the systemd unit that start and stop mean."
+            "docs/guides/installation.md has its other keys, and the systemd unit that start and stop mean."
         })
 final class HostsCommand implements Runnable {
     private static final String FILE = "The inventory, such as hosts.yaml.";
@@ -48,13 +52,15 @@ final class HostsCommand implements Runnable {
     /** Of an entry of a tar archive. */
     private static final int NAME_BYTES = 100;
 
+    private static final long ASK_EVERY_MS = 250;
+
     @Spec
     private CommandSpec spec;
 
     @Override
     public void run() {
         throw new ParameterException(
-                spec.commandLine(), "say what to do with the hosts: check, start, stop or upgrade");
+                spec.commandLine(), "say what to do with the hosts: check, start, stop, upgrade or ready");
     }
 
     private void say(String line) {
@@ -113,22 +119,58 @@ final class HostsCommand implements Runnable {
     @Command(
             name = "upgrade",
             description =
-                    "Bring a release to the machines and start it, one after another. Where it does not stay up the old one is"
-                            + " put back, and the rest is left as it is.",
+                    "Install and start a release on the machines, one after another. If a node does not rejoin its cluster, its"
+                            + " old release is restored and the upgrade stops.",
             mixinStandardHelpOptions = true)
     int upgrade(
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
             @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names,
             @Option(names = "--archive", required = true, paramLabel = "A", description = "What steel dist wrote.")
-                    Path archive)
+                    Path archive,
+            @Option(
+                            names = "--wait",
+                            paramLabel = "SECONDS",
+                            defaultValue = "300",
+                            description = "How long each node may take to join (default: 300).")
+                    int seconds)
             throws IOException {
+        UpCommand.check("--wait", seconds, 1, Integer.MAX_VALUE);
         if (!Files.isRegularFile(archive)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + archive);
         }
         Inventory inventory = Inventory.read(file);
         boolean done = new Fleet(inventory)
-                .upgrade(inventory.chosen(chosen(names)), archive, release(archive), sha256(archive), this::say);
+                .upgrade(
+                        inventory.chosen(chosen(names)),
+                        archive,
+                        release(archive),
+                        sha256(archive),
+                        Duration.ofSeconds(seconds),
+                        this::say);
         return done ? 0 : CommandFailure.FAILED;
+    }
+
+    @Command(
+            name = "ready",
+            description =
+                    "On a machine itself: succeed if the node that runs this release is a member of its cluster, or"
+                            + " waits for the control nodes to be upgraded.",
+            mixinStandardHelpOptions = true)
+    int ready(
+            @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait so long for that (default: 0).")
+                    int seconds,
+            @Option(names = "--started", description = "Succeed as soon as the node runs, with or without a cluster.")
+                    boolean started)
+            throws IOException, InterruptedException {
+        Readiness.State wanted = started ? Readiness.State.OUTSIDE : Readiness.State.WAITING;
+        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        Readiness node = ReadinessSocket.ask();
+        while (!node.hasReached(wanted) && endNs - System.nanoTime() > 0) {
+            TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+            node = ReadinessSocket.ask();
+        }
+        say(node.detail());
+        return node.hasReached(wanted) ? 0 : CommandFailure.FAILED;
     }
 
     /** The folder that all of the archive is in, as the name of its first entry says. */

@@ -80,7 +80,8 @@ final class MachineCheck {
                         "java",
                         Finding.State.WARNING,
                         found,
-                        "newer than the tested versions, 17 and " + NEWEST_TESTED_JAVA + ": if it fails, set STEEL_JAVA_HOME to one of them");
+                        "newer than the tested versions, 17 and " + NEWEST_TESTED_JAVA
+                                + ": if it fails, set STEEL_JAVA_HOME to one of them");
     }
 
     private static Finding memory(MachineFacts machine) {

@@ -10,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.steelworks.ops.hosts.Readiness;
+import org.steelworks.ops.hosts.ReadinessSocket;
 import org.steelworks.ops.join.BindAddress;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.LocalSettings;
@@ -173,7 +175,8 @@ final class NodeCommand implements Callable<Integer> {
 
     private int control(Path file, NodeFile settings, CompletableFuture<Integer> end)
             throws IOException, InterruptedException, ExecutionException {
-        try (LocalNode node = LocalNode.start(settings.options())) {
+        try (LocalNode node = LocalNode.start(settings.options());
+                ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.described());
             out.println("Cluster " + node.url());
@@ -201,8 +204,9 @@ final class NodeCommand implements Callable<Integer> {
     }
 
     private int data(NodeFile settings, CompletableFuture<Integer> end)
-            throws InterruptedException, ExecutionException {
-        try (JoinedNode node = JoinedNode.start(settings)) {
+            throws IOException, InterruptedException, ExecutionException {
+        try (JoinedNode node = JoinedNode.start(settings);
+                ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.described());
             out.flush();

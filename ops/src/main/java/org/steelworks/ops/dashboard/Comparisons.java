@@ -14,7 +14,7 @@ import org.steelworks.eval.result.ResultFiles;
 final class Comparisons {
     private static final int KEPT = 4;
 
-    private static final class Entry {
+    private static final class Slot {
         private Comparison comparison;
 
         private synchronized Comparison get(ResultFiles first, ResultFiles second) throws IOException {
@@ -25,20 +25,20 @@ final class Comparisons {
         }
     }
 
-    private final Map<List<ResultFiles>, Entry> entries = new LinkedHashMap<>(16, 0.75f, true) {
+    private final Map<List<ResultFiles>, Slot> entries = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<List<ResultFiles>, Entry> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<List<ResultFiles>, Slot> eldest) {
             return size() > KEPT;
         }
     };
 
     /** Files of results never change: each evaluation has names of its own. */
     Comparison of(ResultFiles first, ResultFiles second) throws IOException {
-        Entry entry;
+        Slot entry;
         synchronized (entries) {
-            entry = entries.computeIfAbsent(List.of(first, second), files -> new Entry());
+            entry = entries.computeIfAbsent(List.of(first, second), files -> new Slot());
         }
         return entry.get(first, second);
     }

@@ -2,6 +2,7 @@ package org.steelworks.ops.hosts;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,24 +44,41 @@ public final class Fleet {
             # its first command takes long: that is neither time without a node, nor time that the new one has stayed up
             "$release/steel" version </dev/null || { echo "$release does not run there, nothing was changed: try its steel version"; exit 1; }
             before=$(readlink current || true)
-            if ( eval "$running" ) >/dev/null 2>&1; then ( eval "$stop" ); fi
+            runs() { ( eval "$running" ) </dev/null >/dev/null 2>&1; }
+            comes_up() {
+                ( eval "$start" ) </dev/null || { report="its start command failed"; return 1; }
+                "$release/steel" hosts ready --wait "$wait" $until </dev/null >"$said" 2>/dev/null &
+                asking=$!
+                while sleep 1 && runs && kill -0 $asking 2>/dev/null; do :; done
+                kill $asking 2>/dev/null || true
+                code=0
+                wait $asking || code=$?
+                report=$(cat "$said")
+                # a release without that command only has to stay up for ten seconds
+                if [ $code = 2 ]; then
+                    code=0 report="it is too old to say whether its node has joined"
+                    for second in 1 2 3 4 5 6 7 8 9 10; do runs && sleep 1; done
+                fi
+                runs || { report="its node ended"; return 1; }
+                return $code
+            }
+            said=$(mktemp)
+            trap 'rm -f "$said"' EXIT
+            # a node that did not run before may have no cluster to join yet
+            until=--started
+            if runs; then until=; ( eval "$stop" ) </dev/null; fi
             ln -sfn "$release" current
-            if ( eval "$start" ); then
-                for second in 1 2 3 4 5 6 7 8 9 10; do
-                    sleep 1
-                    ( eval "$running" ) >/dev/null 2>&1 || break
-                done
-            fi
-            if ( eval "$running" ) >/dev/null 2>&1; then
-                echo "runs $release"
+            if comes_up; then
+                echo "runs $release; $report"
                 exit 0
             fi
             if [ -n "$before" ]; then
+                if runs; then ( eval "$stop" ) </dev/null || true; fi
                 ln -sfn "$before" current
-                ( eval "$start" ) || true
-                echo "$release did not stay up: $before is back"
+                ( eval "$start" ) </dev/null || true
+                echo "$release did not come up ($report): $before is back"
             else
-                echo "$release did not stay up: look at the log of its node"
+                echo "$release did not come up ($report): look at the log of its node"
             fi
             exit 1
             """;
@@ -123,14 +141,20 @@ public final class Fleet {
     }
 
     /**
-     * Brings a release to the machines, one after another, and starts it; stops at the first where it does not stay up, after its old
+     * Brings a release to the machines, one after another, and starts it; stops at the first where it does not come up, after its old
      * release was put back there.
      *
      * @param release folder in the archive
      * @param sha256 of the archive
+     * @param wait how long a node may take to join
      */
     public boolean upgrade(
-            Map<String, Inventory.Host> hosts, Path archive, String release, String sha256, Consumer<String> progress)
+            Map<String, Inventory.Host> hosts,
+            Path archive,
+            String release,
+            String sha256,
+            Duration wait,
+            Consumer<String> progress)
             throws IOException {
         String there = inventory.directory() + "/" + archive.getFileName();
         for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
@@ -140,12 +164,13 @@ public final class Fleet {
             variables.put("archive", there);
             variables.put("release", release);
             variables.put("sum", sha256);
+            variables.put("wait", Long.toString(wait.toSeconds()));
             RemoteShell.Answer answer = shell.run("mkdir -p \"$dir\"", variables);
             if (answer.good()) {
                 answer = shell.copy(archive, there);
             }
             if (answer.good()) {
-                answer = shell.run(WITH_ERRORS + UPGRADE, variables);
+                answer = shell.run(WITH_ERRORS + UPGRADE, variables, wait);
             }
             progress.accept(host.getKey() + ": " + answer.lastLine());
             if (!answer.good()) {

@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,11 +48,16 @@ public final class RemoteShell {
      * @param variables that it has; their values are taken as they are
      */
     public Answer run(String script, Map<String, String> variables) throws IOException {
+        return run(script, variables, Duration.ZERO);
+    }
+
+    /** The same for a script that may wait so long in addition. */
+    Answer run(String script, Map<String, String> variables, Duration waits) throws IOException {
         StringBuilder text = new StringBuilder("set -e\n");
         variables.forEach((name, value) ->
                 text.append(name).append('=').append(quoted(value)).append('\n'));
         byte[] input = text.append(script).append('\n').toString().getBytes(StandardCharsets.UTF_8);
-        return ssh("sh -s", to -> to.write(input));
+        return ssh("sh -s", PATIENCE_MIN + waits.toMinutes(), to -> to.write(input));
     }
 
     private static String quoted(String value) {
@@ -60,7 +66,7 @@ public final class RemoteShell {
 
     /** Copies a file to a path there. */
     public Answer copy(Path file, String target) throws IOException {
-        return ssh("cat > " + quoted(target), to -> Files.copy(file, to));
+        return ssh("cat > " + quoted(target), PATIENCE_MIN, to -> Files.copy(file, to));
     }
 
     /** Writes the standard input of a command. */
@@ -68,39 +74,39 @@ public final class RemoteShell {
         void writeTo(OutputStream to) throws IOException;
     }
 
-    private Answer ssh(String command, Input input) throws IOException {
+    private Answer ssh(String command, long minutes, Input input) throws IOException {
         // banners and warnings of ssh come on standard error, and are no part of the answer
         Path errors = Files.createTempFile("steel-ssh", ".err");
         try {
-            Process process = start(command, errors);
+            Process process = start(command, minutes, errors);
             try (OutputStream to = process.getOutputStream()) {
                 input.writeTo(to);
             } catch (IOException e) {
                 // what it said tells why
             }
-            return end(process, errors);
+            return end(process, minutes, errors);
         } finally {
             Files.deleteIfExists(errors);
         }
     }
 
-    private Process start(String command, Path errors) throws IOException {
+    private Process start(String command, long minutes, Path errors) throws IOException {
         List<String> words = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
         words.addAll(options);
         words.addAll(List.of("--", host.address(), command));
         Process process =
                 new ProcessBuilder(words).redirectError(errors.toFile()).start();
         // ends whoever reads from it or writes to it, too
-        CompletableFuture.delayedExecutor(PATIENCE_MIN, TimeUnit.MINUTES).execute(process::destroyForcibly);
+        CompletableFuture.delayedExecutor(minutes, TimeUnit.MINUTES).execute(process::destroyForcibly);
         return process;
     }
 
-    private static Answer end(Process process, Path errors) throws IOException {
+    private static Answer end(Process process, long minutes, Path errors) throws IOException {
         try (InputStream from = process.getInputStream()) {
             String text = new String(from.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.waitFor();
             if (code == KILLED) {
-                throw new IOException("it was killed, as happens after " + PATIENCE_MIN + " min: " + text.strip());
+                throw new IOException("it was killed, as happens after " + minutes + " min: " + text.strip());
             }
             if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
                 String why =

@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Props;
@@ -142,6 +143,11 @@ public final class JoinedNode implements AutoCloseable {
                         "pekko.actor.default-blocking-io-dispatcher.thread-pool-executor.fixed-pool-size",
                         OTHER_BLOCKING_THREADS + 2 * threads(config)))
                 .withFallback(config);
+    }
+
+    /** Its present actor system. */
+    public ActorSystem<?> system() {
+        return node.system();
     }
 
     /** Whether it belongs to the cluster now. */

@@ -185,6 +185,10 @@ public final class NodeFile {
         return new IllegalArgumentException(place + ": " + key + ": " + why);
     }
 
+    public String name() {
+        return settings.name();
+    }
+
     /** Whether the node runs jobs, API and dashboard; otherwise it cleans and feeds. */
     public boolean isControl() {
         return settings.roles().contains("control");

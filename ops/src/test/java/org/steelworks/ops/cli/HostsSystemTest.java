@@ -24,6 +24,7 @@ class HostsSystemTest {
                 version) printf 'steel %s\\nbuild 0a1b2c3d\\n' ;;
                 doctor) echo '[ { "item" : "/dev/shm", "state" : "%s", "found" : "63 MiB" } ]' ;;
                 node) exec sleep %s ;;
+                hosts) %s ;;
             esac
             """;
 
@@ -62,8 +63,13 @@ class HostsSystemTest {
     }
 
     private Path release(String version, String missing, int lives) throws Exception {
+        return release(version, missing, lives, "exit 2");
+    }
+
+    /** @param ready the script of {@code steel hosts ready}; releases without that command end with 2 */
+    private Path release(String version, String missing, int lives, String ready) throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
-        Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lives));
+        Path program = Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lives, ready));
         assertThat(program.toFile().setExecutable(true)).isTrue();
         Path archive = dir.resolve("steelworks-" + version + ".tar.gz");
         run(
@@ -86,21 +92,25 @@ class HostsSystemTest {
     void aReleaseThatDoesNotStayUpMakesRoomForTheOneBefore() throws Exception {
         assertThat(steel("check", inventory).out()).contains("node-1").contains("steel hosts upgrade makes it");
 
-        CliRun first = steel("upgrade", inventory, "--archive", release("1.0", "good", 600));
+        CliRun first = steel("upgrade", inventory, "--archive", release("1.0", "good", 600, "echo joined"));
         assertThat(first.exitCode()).as(first.out() + first.err()).isZero();
-        assertThat(first.out()).contains("node-1: runs steelworks-1.0");
+        assertThat(first.out()).contains("node-1: runs steelworks-1.0; joined");
         CliRun check = steel("check", inventory);
         assertThat(check.exitCode()).as(check.out()).isZero();
         assertThat(check.out()).contains("running 1.0 0a1b2c3d");
 
         CliRun broken = steel("upgrade", inventory, "--archive", release("2.0", "missing", 2));
         assertThat(broken.exitCode()).isEqualTo(1);
-        assertThat(broken.out()).contains("steelworks-2.0 did not stay up: steelworks-1.0 is back");
+        assertThat(broken.out()).contains("steelworks-2.0 did not come up (its node ended): steelworks-1.0 is back");
         assertThat(steel("check", inventory).out()).contains("running 1.0");
 
-        CliRun sameName = steel("upgrade", inventory, "--archive", release("1.0", "missing", 1));
+        CliRun sameName = steel("upgrade", inventory, "--archive", release("1.0", "missing", 1, "exec sleep 300"));
         assertThat(sameName.out())
-                .containsPattern("steelworks-1.0-[0-9a-f]{8} did not stay up: steelworks-1.0 is back");
+                .containsPattern("steelworks-1.0-[0-9a-f]{8} did not come up .its node ended.: steelworks-1.0 is back");
+
+        CliRun outside = steel("upgrade", inventory, "--archive", release("3.0", "good", 500, "echo outside; exit 1"));
+        assertThat(outside.exitCode()).isEqualTo(1);
+        assertThat(outside.out()).contains("steelworks-3.0 did not come up (outside): steelworks-1.0 is back");
         assertThat(dir.resolve("there/current/steel")).content().contains("sleep 600");
 
         assertThat(steel("stop", inventory, "node-1").out()).contains("node-1: stopped");

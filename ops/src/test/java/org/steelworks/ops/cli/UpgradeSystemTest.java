@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigRenderOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.join.Authority;
@@ -22,7 +24,8 @@ import org.steelworks.ops.lab.Lab;
 
 /**
  * Two machines of a lab are upgraded over ssh, one after the other, while a run trains on them. They begin with this build, or with
- * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first. The short form, without a run, is {@link HostsSystemTest}.
+ * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first. The property may also name a built
+ * checkout. The short form, without a run, is {@link HostsSystemTest}.
  */
 @Tag("long")
 @Faults({33, 34})
@@ -49,7 +52,14 @@ class UpgradeSystemTest {
         List<String> today = SteelProcess.builder(LabRun.SMALL, List.of()).command();
         List<String> before = FROM.isEmpty() ? today : built(FROM);
         release(dir.resolve("steelworks-new"), today);
-        shell("tar czf steelworks-new.tar.gz steelworks-new");
+        List<String> otherCluster = new ArrayList<>(LabRun.SMALL);
+        otherCluster.add("-Dsteel.cluster.name=other");
+        release(
+                dir.resolve("steelworks-lost"),
+                SteelProcess.builder(otherCluster, List.of()).command());
+        shell("for name in new lost; do tar czf steelworks-$name.tar.gz steelworks-$name; done");
+        shell("\"$@\" version", before.toArray(String[]::new));
+        boolean sameProtocol = Files.readAllLines(dir.resolve("said")).contains("protocol " + WireProtocol.version());
         try (Lab lab = new Lab(dir.resolve("machines"));
                 SshMachine ssh = new SshMachine(dir, (user, shell) -> lab.on(Integer.parseInt(user), shell))) {
             Authority authority = Authority.create(dir.resolve("certificates"));
@@ -71,9 +81,20 @@ class UpgradeSystemTest {
                     () -> steel(lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", both));
             run.calmWith(2);
 
+            CliRun lost = CliRun.of(
+                    "hosts", "upgrade", inventory, "--archive", dir.resolve("steelworks-lost.tar.gz"), "--wait", 30);
+            assertThat(lost.exitCode()).as(lost.out()).isEqualTo(1);
+            assertThat(lost.out())
+                    .contains("machine-2: steelworks-lost did not come up (the node has not joined a cluster yet)")
+                    .doesNotContain("machine-1");
+            run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
+            run.calmWith(2);
+
             run.mark();
             assertThat(hosts("upgrade", inventory, "--archive", dir.resolve("steelworks-new.tar.gz")))
-                    .contains("machine-1: runs steelworks-new", "machine-2: runs steelworks-new");
+                    .contains("machine-1: runs steelworks-new; the node is a member")
+                    .contains("machine-2: runs steelworks-new; the node "
+                            + (sameProtocol ? "is a member" : "waits until"));
             run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
             run.calmWith(2);
 
@@ -85,6 +106,9 @@ class UpgradeSystemTest {
     }
 
     private List<String> built(String revision) throws Exception {
+        if (revision.startsWith("/")) {
+            return List.of(Path.of(revision, "steel").toString());
+        }
         shell(
                 "mkdir old && git -C \"$1\" archive \"$2\" | tar x -C old && old/steel version",
                 System.getProperty("steel.home"),

@@ -1,11 +1,11 @@
 package org.steelworks.data.clean.dedup;
 
-import org.steelworks.data.text.Unicode13;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.text.PythonText;
+import org.steelworks.data.text.Unicode13;
 
 /**
  * Drops documents whose text, without white space around it, is that of an earlier one by MD5.
@@ -17,8 +17,8 @@ public record ExactDeduplicator(boolean lowercase, boolean ignoreNonCharacter) i
     public static final String NAME = "document_deduplicator";
 
     private static final Pattern NON_CHARACTER = Pattern.compile(
-            "[\\x09-\\x0D\\x1C-\\x20\\x85\\u00A0\\u1680\\u2000-\\u200A\\u2028\\u2029\\u202F\\u205F\\u3000" + Unicode13.DIGIT_CLASS
-                    + "!-/:-@\\[-`{-~]+");
+            "[\\x09-\\x0D\\x1C-\\x20\\x85\\u00A0\\u1680\\u2000-\\u200A\\u2028\\u2029\\u202F\\u205F\\u3000"
+                    + Unicode13.DIGIT_CLASS + "!-/:-@\\[-`{-~]+");
 
     @Override
     public String name() {

@@ -1,0 +1,53 @@
+package org.steelworks.core.aeron;
+
+import io.aeron.driver.status.SystemCounterDescriptor;
+import java.util.concurrent.TimeUnit;
+import org.agrona.concurrent.status.CountersReader;
+
+/**
+ * Notices that the media driver cannot make streams for lack of shared memory. The driver tells a client nothing about a refused
+ * incoming stream, so the evidence is its error counter together with the free space. One thread.
+ */
+final class SpaceWatch {
+    private static final long EVERY_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIB = 1L << 20;
+
+    private final DataPlaneContext context;
+    private final CountersReader counters;
+    private long errors;
+    private long lookedNs;
+    private String shortage = "";
+
+    SpaceWatch(DataPlaneContext context, CountersReader counters) {
+        this.context = context;
+        this.counters = counters;
+        this.errors = errors();
+        this.lookedNs = context.nanoClock().nanoTime();
+    }
+
+    private long errors() {
+        return counters.getCounterValue(SystemCounterDescriptor.ERRORS.id());
+    }
+
+    /** What is short and what to do, from a failure of the driver until there is room for a stream again; otherwise empty. */
+    String shortage() {
+        long nowNs = context.nanoClock().nanoTime();
+        if (nowNs - lookedNs < EVERY_NS) {
+            return shortage;
+        }
+        lookedNs = nowNs;
+        long before = errors;
+        errors = errors();
+        if (errors > before || !shortage.isEmpty()) {
+            long free = context.driverFolder().toFile().getUsableSpace();
+            long stream = StreamPlan.largestLogBytes(context.settings());
+            shortage = free > stream
+                    ? ""
+                    : context.settings().folder() + " of " + context.inbox().machine() + " is full (" + free / MIB
+                            + " MiB free, and each further stream needs " + (stream + MIB - 1) / MIB
+                            + " MiB): enlarge it (containers: --shm-size), or lower steel.aeron.ipc-term and udp-term"
+                            + " or the number of workers";
+        }
+        return shortage;
+    }
+}
