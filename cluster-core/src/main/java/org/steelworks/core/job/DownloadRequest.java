@@ -13,6 +13,11 @@ import org.steelworks.core.hub.HubUse;
  * @param step that the job has reached
  * @param replyTo where its updates go
  * @param run reads the recipe and makes the run's behaviour; throws {@code RecipeException} where it is refused
+ * @param confined whether the node's hub token must not be used
  */
 public record DownloadRequest(
-        List<HubUse> models, long step, ActorRef<RunUpdate> replyTo, Supplier<Behavior<RunCommand>> run) {}
+        List<HubUse> models,
+        long step,
+        ActorRef<RunUpdate> replyTo,
+        Supplier<Behavior<RunCommand>> run,
+        boolean confined) {}

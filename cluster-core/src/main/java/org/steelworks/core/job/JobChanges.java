@@ -33,7 +33,9 @@ final class JobChanges {
         } catch (RecipeException e) {
             return ChangeRule.refuse(Cause.INVALID_RECIPE, e.getMessage(), "Correct the recipe and try again");
         }
-        if (change instanceof JobScheduler.Stop stop) {
+        if (change instanceof JobScheduler.Recall recall) {
+            return recall(table, recall.submit());
+        } else if (change instanceof JobScheduler.Stop stop) {
             return ChangeRule.stop(table, stop, now);
         } else if (change instanceof JobScheduler.Resume resume) {
             return ChangeRule.resume(table, resume, now);
@@ -71,6 +73,23 @@ final class JobChanges {
         return new ChangeRule.Change(Job.of(event, 0), event, null);
     }
 
+    private ChangeRule.Outcome recall(JobTable table, JobScheduler.Submit submit) {
+        JobTable.Submission earlier = table.submission(submit.clientKey());
+        if (earlier == null) {
+            return unknownKey(submit.clientKey());
+        }
+        Job job = table.find(earlier.job());
+        // steel submit sends a resolved text, which can be compared with the job's as it is
+        return SubmitRule.beforeRecipe(table, submit, settings) instanceof SubmitRule.Refuse refused
+                        && !SubmitRule.repeats(job, submit, submit.recipe(), settings)
+                ? new ChangeRule.Refuse(refused.answer())
+                : new ChangeRule.Same(job, null);
+    }
+
+    private static ChangeRule.Outcome unknownKey(String key) {
+        return ChangeRule.refuse(Cause.NOT_FOUND, "no job was submitted under the key '" + key + "'", "Submit it");
+    }
+
     /** @param job whose run it continues, and whose commits of hub models it keeps; or null */
     private Recipe recipe(JobScheduler.Submit submit, Job job) {
         RecipeReader reader = job == null ? recipes : recipes.resuming(job.recipe(), Path.of(job.dir()));
@@ -87,7 +106,8 @@ final class JobChanges {
 
     private boolean repeats(Job job, JobScheduler.Submit submit) {
         try {
-            return SubmitRule.repeats(job, submit, resuming(recipe(submit, job), job), settings);
+            return SubmitRule.repeats(
+                    job, submit, resuming(recipe(submit, job), job).resolvedYaml(), settings);
         } catch (RecipeException notThatOfAJob) {
             return false;
         }
@@ -96,8 +116,7 @@ final class JobChanges {
     private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, long now) {
         JobTable.Submission earlier = table.submission(revise.clientKey());
         if (earlier == null) {
-            return ChangeRule.refuse(
-                    Cause.NOT_FOUND, "no job was submitted under the key '" + revise.clientKey() + "'", "Submit it");
+            return unknownKey(revise.clientKey());
         }
         Job job = table.find(earlier.job());
         Path folder = Path.of(revise.folder());

@@ -79,6 +79,17 @@ public final class JobScheduler {
             implements Change, JobMessage {}
 
     /**
+     * Finds the job that a submit repeats. It makes no job and reads no file, so it may be asked before the submit is authorized.
+     * Answered with the job, or refused with {@code KEY_REUSED} (the job's request differs) or {@code NOT_FOUND} (the key is new).
+     */
+    public record Recall(Submit submit) implements Change, JobMessage {
+        @Override
+        public ActorRef<JobAnswer> replyTo() {
+            return submit.replyTo();
+        }
+    }
+
+    /**
      * Lets a job that has ended go on under another text of its recipe: other workers, checkpoints or folders. Another
      * science is refused with the keys named. The job stays ended; {@link Resume} starts it.
      *

@@ -18,6 +18,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param jobs the scheduler that starts it
  * @param newChapter whether it may go on with workers whose fingerprint differs from those before: said at each launch after
  *     such a resume until a step has been recorded
+ * @param confined see {@link JobOwner#confined}
  */
 public record RunRequest(
         JobId job,
@@ -28,4 +29,5 @@ public record RunRequest(
         long fence,
         ActorRef<RunUpdate> replyTo,
         ActorRef<JobScheduler.Command> jobs,
-        boolean newChapter) {}
+        boolean newChapter,
+        boolean confined) {}

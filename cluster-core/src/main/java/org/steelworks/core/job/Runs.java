@@ -85,13 +85,14 @@ final class Runs {
             self.tell(new Updated(id, number, update));
             return Behaviors.same();
         }));
+        boolean confined = JobOwner.confines(job.owner());
         Function<Recipe, Behavior<RunCommand>> run = read -> launcher.launch(new RunRequest(
-                id, read, Path.of(job.dir()), resume, job.workers(), fence, updates, self, job.newChapter()));
+                id, read, Path.of(job.dir()), resume, job.workers(), fence, updates, self, job.newChapter(), confined));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
                 models.isEmpty()
                         ? run.apply(recipe)
-                        : launcher.downloadAndLaunch(
-                                new DownloadRequest(models, job.step(), updates, () -> run.apply(recipe(job)))),
+                        : launcher.downloadAndLaunch(new DownloadRequest(
+                                models, job.step(), updates, () -> run.apply(recipe(job)), confined)),
                 DispatcherSelector.blocking());
         context.watch(actor);
         actors.put(actor, id);

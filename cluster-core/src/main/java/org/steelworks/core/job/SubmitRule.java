@@ -61,11 +61,11 @@ final class SubmitRule {
      * Whether a submit asks for just that job. Its digest differs nevertheless where it came through another control node, for the
      * folder that relative paths would count from is that node's.
      */
-    static boolean repeats(Job job, JobScheduler.Submit submit, Recipe recipe, JobSettings settings) {
+    static boolean repeats(Job job, JobScheduler.Submit submit, String resolvedYaml, JobSettings settings) {
         String dir = submit.dir() == null
                 ? settings.dir().resolve(job.id().value()).normalize().toString()
                 : submit.dir();
-        return job.recipe().equals(recipe.resolvedYaml())
+        return job.recipe().equals(resolvedYaml)
                 && job.dir().equals(dir)
                 && job.name().equals(name(submit, job.id()))
                 && job.priority() == submit.priority();

@@ -138,12 +138,16 @@ public final class RecipeReader {
                 before = read.spec().kind().trains() ? read.spec().model().spec() : before;
             } catch (RecipeException e) {
                 // what later stages begin with depends on this one: they are not looked at
-                throw new RecipeException(e.problems().stream()
-                        .map(problem -> ofStage(number, problem))
-                        .toList());
+                throw ofStage(number, e);
             }
         }
         return stages;
+    }
+
+    static RecipeException ofStage(int number, RecipeException refused) {
+        return new RecipeException(refused.problems().stream()
+                .map(problem -> ofStage(number, problem))
+                .toList());
     }
 
     private static RecipeProblem ofStage(int number, RecipeProblem problem) {
@@ -169,12 +173,17 @@ public final class RecipeReader {
             place = absolute.getParent();
             root = parsed(text(absolute), file);
         }
+        requireStage(root);
+        return new Source(root, file, place);
+    }
+
+    /** Refuses a recipe of a kind that cannot be a stage. */
+    static void requireStage(YamlValue root) {
         if (root instanceof YamlValue.Fields fields
                 && fields.fields().containsKey("kind")
                 && fields.fields().get("kind").value() instanceof YamlValue.Scalar word) {
             refuseStage(word);
         }
-        return new Source(root, file, place);
     }
 
     /**
@@ -263,7 +272,7 @@ public final class RecipeReader {
         return TuningKeys.objective(kind, values);
     }
 
-    private static YamlValue parsed(String text, String name) {
+    static YamlValue parsed(String text, String name) {
         if (text.length() > MAX_BYTES) {
             throw unreadable(Path.of(name), "it is larger than " + MAX_BYTES + " bytes", "Is it a recipe?");
         }
@@ -271,7 +280,7 @@ public final class RecipeReader {
     }
 
     /** @param follows whether it begins with the model of a stage before, whatever it would alone */
-    private static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean follows) {
+    static RecipeValues values(YamlValue root, String name, Path folder, Overrides overrides, boolean follows) {
         RecipeValues values = new RecipeValues(name);
         values.addFile(root);
         Overrides own = overrides.without(values.stages());

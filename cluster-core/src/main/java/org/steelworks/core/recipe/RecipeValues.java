@@ -287,6 +287,11 @@ final class RecipeValues {
         return values.get(path);
     }
 
+    /** The value as the recipe gives it; null if it does not. */
+    YamlValue written(String path) {
+        return given.get(path);
+    }
+
     String text(String path) {
         return (String) values.get(path);
     }

@@ -120,6 +120,7 @@ final class TuningKeys {
                 RecipeReader.keyed(ObjectiveSpec.Mean.values(), ObjectiveSpec.Mean::key, values.text("grpo.mean")),
                 command.isEmpty() ? values.text("grpo.reward.name") : "",
                 command,
-                values.text("grpo.reward.sees").equals("all"));
+                values.text("grpo.reward.sees").equals("all"),
+                false);
     }
 }

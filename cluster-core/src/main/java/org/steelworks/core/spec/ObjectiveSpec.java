@@ -60,6 +60,7 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
      * @param reward name of a built-in rule; empty where {@code command} gives rewards
      * @param command program that gives rewards, with its arguments
      * @param seesAll whether the rule is given prompt and answer, as the original does, not the answer alone
+     * @param confined whether {@code command} runs without the node's tokens; it is no part of the recipe or its digest
      */
     public record Grpo(
             int completions,
@@ -74,12 +75,31 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
             Mean mean,
             String reward,
             List<String> command,
-            boolean seesAll) {
+            boolean seesAll,
+            boolean confined) {
         /** Built-in rewards. */
         public static final List<String> REWARDS = List.of("gsm8k", "choice_zh", "choice_en");
 
         public Grpo {
             command = List.copyOf(command);
+        }
+
+        private Grpo asConfined() {
+            return new Grpo(
+                    completions,
+                    promptTokens,
+                    newTokens,
+                    temperature,
+                    topP,
+                    clip,
+                    kl,
+                    entropy,
+                    scaled,
+                    mean,
+                    reward,
+                    command,
+                    seesAll,
+                    true);
         }
     }
 
@@ -91,6 +111,11 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
     /** Whether every worker needs the weights that the run began with, at each step. */
     public boolean needsStart() {
         return (grpo != null && grpo.kl != 0) || (dpo != null && !dpo.keepReference);
+    }
+
+    /** The same for a job of a token below the role admin. */
+    ObjectiveSpec asConfined() {
+        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.asConfined());
     }
 
     /** The same for samples of another length. */

@@ -84,4 +84,22 @@ public record RunSpec(
                 checkpoint,
                 cluster);
     }
+
+    /** The same run as a job of a token below the role admin. */
+    public RunSpec asConfined() {
+        return objective == null
+                ? this
+                : new RunSpec(
+                        kind,
+                        model,
+                        data,
+                        train,
+                        examples,
+                        objective.asConfined(),
+                        null,
+                        null,
+                        null,
+                        checkpoint,
+                        cluster);
+    }
 }

@@ -129,6 +129,11 @@ public record ShardIndex(
 
     private static Shard shard(Path file, JsonNode node) throws InvalidShard {
         Fields fields = new Fields(file, node);
+        String name = fields.text("file");
+        if (name.startsWith("/") || List.of(name.split("/", -1)).contains("..")) {
+            throw new InvalidShard(file + ": shards[].file names a file outside this folder; pack the text again, or"
+                    + " delete the index to read the shards without it");
+        }
         Fields header = new Fields(file, node.path("header"));
         String type = header.text("type");
         TokenType known = Arrays.stream(TokenType.values())
@@ -137,7 +142,7 @@ public record ShardIndex(
                 .orElseThrow(
                         () -> new InvalidShard(file + ": shards[].header.type '" + type + "' is unknown; pack again"));
         return new Shard(
-                fields.text("file"),
+                name,
                 fields.text("sha256"),
                 new ShardHeader(known, header.number("elements")),
                 fields.number("blocks"),

@@ -36,7 +36,7 @@ final class Requests {
 
     RowsRequest of(Path... train) {
         ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
-                4, length, 16, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", command, false);
+                4, length, 16, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", command, false, false);
         return new RowsRequest(
                 new ExamplesSpec(
                         sources(List.of(train)),

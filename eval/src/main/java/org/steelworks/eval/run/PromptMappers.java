@@ -23,6 +23,11 @@ final class PromptMappers {
         if (names.isEmpty()) {
             return new PromptMappers(List.of());
         }
+        // a name becomes a part of a recipe's text, where anything else could name a file
+        if (!names.stream().allMatch(name -> name.matches("[\\w.-]+"))) {
+            throw new IllegalArgumentException(
+                    "the prompt mappers " + names + " are not all names of operators; give names without parameters");
+        }
         String yaml =
                 names.stream().map(name -> "  - " + name + ":\n").collect(Collectors.joining("", "process:\n", ""));
         return new PromptMappers(new OperatorRecipeReader(OperatorRegistry.standard())

@@ -36,7 +36,7 @@ class ObjectiveGoldenTest {
     }
 
     private static ObjectiveSpec.Grpo grpo(double clip, double kl, double entropy, ObjectiveSpec.Mean mean) {
-        return new ObjectiveSpec.Grpo(4, 9, 12, 1, 1, clip, kl, entropy, true, mean, "gsm8k", List.of(), false);
+        return new ObjectiveSpec.Grpo(4, 9, 12, 1, 1, clip, kl, entropy, true, mean, "gsm8k", List.of(), false, false);
     }
 
     /** Labels stand at their own token's place; targets at the place before it. */

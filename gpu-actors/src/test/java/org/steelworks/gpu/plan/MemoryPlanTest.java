@@ -135,6 +135,7 @@ class MemoryPlanTest {
                         ObjectiveSpec.Mean.TOKEN,
                         "gsm8k",
                         List.of(),
+                        false,
                         false));
     }
 

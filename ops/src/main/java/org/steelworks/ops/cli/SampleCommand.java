@@ -109,7 +109,20 @@ final class SampleCommand implements Callable<Integer> {
         Sampling chosen = sampling.of(model);
         keepSettings(chosen);
         ObjectiveSpec.Grpo judged = new ObjectiveSpec.Grpo(
-                completions, 0, maxNewTokens, 1, 1, 0, 0, 0, false, ObjectiveSpec.Mean.TOKEN, reward, command, false);
+                completions,
+                0,
+                maxNewTokens,
+                1,
+                1,
+                0,
+                0,
+                0,
+                false,
+                ObjectiveSpec.Mean.TOKEN,
+                reward,
+                command,
+                false,
+                false);
         try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen())) {
             loaded.notes().forEach(spec.commandLine().getErr()::println);
             new AnswerSampler(

@@ -202,7 +202,8 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
                 request.job() + "-" + request.fence() + "-" + crews,
                 recipe,
                 request.recipe().spec().cluster().maxWorkers(),
-                ears);
+                ears,
+                request.confined());
         crew.hosts(hosts);
     }
 

@@ -64,6 +64,7 @@ final class EvalCrew {
     private final String names;
     private final Supplier<String> recipe;
     private final int most;
+    private final boolean confined;
     private final Supplier<ActorRef<Report>> ears;
     private final Map<String, One> crew = new LinkedHashMap<>();
     private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
@@ -76,8 +77,10 @@ final class EvalCrew {
      * @param recipe of the job, as it is now
      * @param most processes at a time
      * @param ears makes an actor that hears of one process
+     * @param confined see {@link Order#confined}
      */
-    EvalCrew(String names, Supplier<String> recipe, int most, Supplier<ActorRef<Report>> ears) {
+    EvalCrew(String names, Supplier<String> recipe, int most, Supplier<ActorRef<Report>> ears, boolean confined) {
+        this.confined = confined;
         this.names = names;
         this.recipe = recipe;
         this.most = most;
@@ -113,7 +116,7 @@ final class EvalCrew {
     /** Has a process answer a slice. */
     void order(One one, EvalBook.Slice slice) {
         one.toldNs = System.nanoTime();
-        one.host.tell(new Order(one.name, "", slice.task(), slice.from(), slice.to(), one.ear));
+        one.host.tell(new Order(one.name, "", slice.task(), slice.from(), slice.to(), one.ear, confined));
     }
 
     /** Tells processes again what they are to do, now and then: it, or their answers, may have been lost. */
@@ -132,7 +135,7 @@ final class EvalCrew {
     private void start(One one) {
         one.toldNs = System.nanoTime();
         one.recipe = recipe.get();
-        one.host.tell(new Order(one.name, one.recipe, "", 0, 0, one.ear));
+        one.host.tell(new Order(one.name, one.recipe, "", 0, 0, one.ear, confined));
     }
 
     /** Whether the recipe is another one since the process was started: what it names has moved. */

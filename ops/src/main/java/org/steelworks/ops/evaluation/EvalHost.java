@@ -125,6 +125,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         try {
             next.process = EvalProcess.start(
                     new EvalMain.Begin(order.recipe(), log.getParent().toString(), 0),
+                    order.confined(),
                     log,
                     line -> self.tell(new Said(name, line)),
                     how -> self.tell(new Over(name, how)));

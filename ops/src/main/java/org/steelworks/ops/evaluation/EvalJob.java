@@ -232,6 +232,7 @@ public final class EvalJob extends CrewJob {
         publishedRecipe = folder.recipe();
         publisher = EvalProcess.start(
                 new EvalMain.Begin(publishedRecipe, folder.results().toString(), folder.beganMs()),
+                request.confined(),
                 request.dir().resolve("evaluation.log"),
                 line -> self.tell(new Said(line)),
                 how -> self.tell(new Over(how)));

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import org.steelworks.ops.access.NodeTokens;
 import org.steelworks.ops.process.WorkerJvm;
 
 /** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
@@ -26,16 +27,21 @@ final class EvalProcess {
     /**
      * Starts one.
      *
+     * @param confined whether it starts without the node's tokens, which a verification's reward command would inherit
      * @param log where its complaints go
      * @param heard gets each line that it says, then how it ended, on a thread of its own
      */
-    static EvalProcess start(EvalMain.Begin begin, Path log, Consumer<String> heard, Consumer<String> ended)
+    static EvalProcess start(
+            EvalMain.Begin begin, boolean confined, Path log, Consumer<String> heard, Consumer<String> ended)
             throws IOException {
         List<String> command = WorkerJvm.command(
                 HEAP_MB, WorkerJvm.machineMb(), List.of("-Dsteel.log.level=WARN"), EvalMain.class.getName());
         Files.createDirectories(log.getParent());
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(WorkerJvm.environment(begin.run().cluster().threadsPerWorker()));
+        if (confined) {
+            NodeTokens.removeFrom(builder.environment());
+        }
         builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
         EvalProcess started = new EvalProcess(builder.start());
         Thread listener = new Thread(() -> started.listen(log, heard, ended), "steel-evaluation");

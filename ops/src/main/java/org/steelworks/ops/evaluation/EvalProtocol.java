@@ -23,8 +23,10 @@ public final class EvalProtocol {
      * @param task whose samples; empty: none yet
      * @param from first sample that the job does not have
      * @param to end of the slice, exclusive
+     * @param confined whether a new process starts without the node's tokens
      */
-    public record Order(String process, String recipe, String task, long from, long to, ActorRef<Report> replyTo)
+    public record Order(
+            String process, String recipe, String task, long from, long to, ActorRef<Report> replyTo, boolean confined)
             implements Message {}
 
     /** What is told of a process. */

@@ -19,6 +19,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.ops.access.Access;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.ClusterStateSource;
@@ -41,6 +42,7 @@ public final class ApiRoutes {
      * @param nodeDir against which relative paths of recipes that come as text are resolved
      * @param curves shared with the dashboard
      * @param check of recipes that are submitted
+     * @param access limits the tokens below the role admin
      */
     public ApiRoutes(
             ActorSystem<?> system,
@@ -50,13 +52,16 @@ public final class ApiRoutes {
             RunCurves curves,
             Path nodeDir,
             Tokens tokens,
-            RecipeCheck check) {
+            RecipeCheck check,
+            Access access) {
         this.state = state;
         this.meters = meters;
         JobClient jobs = new JobClient(scheduler, system, state);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
-        endpoints.addAll(new JobRoutes(jobs, new SubmitRoute(jobs, nodeDir, check, blocking), blocking).endpoints());
-        endpoints.addAll(new DataRoutes(jobs).endpoints());
+        Confinement confinement = new Confinement(access, jobs, blocking);
+        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, blocking);
+        endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
+        endpoints.addAll(new DataRoutes(jobs, confinement).endpoints());
         endpoints.addAll(new RunRoutes(jobs, curves, system).endpoints());
         endpoints.addAll(new WorkerRoutes(system, state).endpoints());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());

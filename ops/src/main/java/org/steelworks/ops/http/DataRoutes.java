@@ -3,6 +3,7 @@ package org.steelworks.ops.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,9 +25,11 @@ final class DataRoutes {
     private static final Duration READING = Duration.ofHours(2);
 
     private final JobClient jobs;
+    private final Confinement confinement;
     private final SlowChanges changes = new SlowChanges();
 
-    DataRoutes(JobClient jobs) {
+    DataRoutes(JobClient jobs, Confinement confinement) {
+        this.confinement = confinement;
         this.jobs = jobs;
     }
 
@@ -52,6 +55,15 @@ final class DataRoutes {
         }
         String set = body.text("set");
         awaitReading(call);
+        return confinement
+                .check(call, () -> paths, access -> {
+                    paths.forEach(path -> access.reads().require("paths", Path.of(path)));
+                    return paths;
+                })
+                .thenCompose(allowed -> add(call, allowed, set));
+    }
+
+    private CompletionStage<HttpResponse> add(Call call, List<String> paths, String set) {
         return changes.answer(call, "data", () -> jobs.ask(
                         replyTo -> new JobScheduler.AddData(call.job(), paths, set, replyTo), READING)
                 .thenApply(answer -> {

@@ -111,21 +111,26 @@ final class JobClient {
     }
 
     /**
-     * Whether a job was submitted under a client's key.
+     * The answer to {@link JobScheduler.Recall}; empty if the submit has no key or its key is new.
      *
-     * @param key null for none
+     * @param key that of the submit, or null
      */
-    CompletionStage<Boolean> knows(String key) {
+    CompletionStage<Optional<JobAnswer>> recall(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
         if (key == null) {
-            return CompletableFuture.completedFuture(false);
+            return CompletableFuture.completedFuture(Optional.empty());
         }
-        // a text that is no recipe changes nothing: a known key is told by why it is refused
-        return AskPattern.<JobScheduler.Command, JobAnswer>ask(
-                        scheduler,
-                        replyTo -> new JobScheduler.Revise(key, "", "recipe", "/", "/", replyTo),
-                        PATIENCE,
-                        system.scheduler())
-                .thenApply(answer ->
-                        !(answer instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND));
+        return sent(replyTo -> new JobScheduler.Recall(submit.apply(replyTo)), PATIENCE)
+                .handle((answer, failure) -> {
+                    if (failure != null) {
+                        throw failed(Router.unwrap(failure));
+                    }
+                    if (answer instanceof JobAnswer.Refused refused && refused.cause() != JobAnswer.Cause.KEY_REUSED) {
+                        if (refused.cause() == JobAnswer.Cause.NOT_FOUND) {
+                            return Optional.empty();
+                        }
+                        throw Problem.of(refused).exception();
+                    }
+                    return Optional.of(answer);
+                });
     }
 }

@@ -27,9 +27,11 @@ final class JobRoutes {
 
     private final JobClient jobs;
     private final SubmitRoute submit;
+    private final Confinement confinement;
     private final Executor blocking;
 
-    JobRoutes(JobClient jobs, SubmitRoute submit, Executor blocking) {
+    JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
+        this.confinement = confinement;
         this.blocking = blocking;
         this.jobs = jobs;
         this.submit = submit;
@@ -103,6 +105,7 @@ final class JobRoutes {
 
     private CompletionStage<HttpResponse> priority(Call call) {
         int priority = JsonBody.of(call).integer("priority");
+        confinement.requirePriority(call, priority);
         return change(replyTo -> new JobScheduler.SetPriority(call.job(), priority, replyTo));
     }
 

@@ -25,6 +25,7 @@ public interface RecipeCheck {
      * @param recipe text; one that cannot be read is left to the job scheduler, which says why
      * @param name what messages call it
      * @param folder against which relative paths are resolved
+     * @param confined whether the node's hub token must not be used
      */
-    Found look(String recipe, String name, Path folder);
+    Found look(String recipe, String name, Path folder, boolean confined);
 }

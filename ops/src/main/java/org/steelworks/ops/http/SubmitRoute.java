@@ -7,29 +7,49 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.recipe.RecipeReader;
 
-/** Makes jobs of recipes whose files are there. */
+/** Makes jobs of recipes whose files are there, and that the caller's token may use. */
 final class SubmitRoute {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
 
     private final JobClient jobs;
     private final Path nodeDir;
     private final RecipeCheck check;
+    private final Confinement confinement;
     private final Executor blocking;
 
     /** @param nodeDir against which relative paths of recipes that come as text are resolved */
-    SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Executor blocking) {
+    SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
+        this.confinement = confinement;
         this.jobs = jobs;
         this.nodeDir = nodeDir;
         this.check = check;
         this.blocking = blocking;
+    }
+
+    /** A submit as its caller sent it, with the text of its recipe. */
+    private record Request(
+            String key,
+            String text,
+            String called,
+            Path folder,
+            String dir,
+            String name,
+            int priority,
+            JobOwner owner) {
+        JobScheduler.Submit submit(Path base, ActorRef<JobAnswer> replyTo) {
+            return new JobScheduler.Submit(key, text, called, base.toString(), dir, name, priority, owner, replyTo);
+        }
     }
 
     CompletionStage<HttpResponse> submit(Call call) {
@@ -44,24 +64,62 @@ final class SubmitRoute {
         String folder = body.text("folder");
         Path base = folder != null ? JsonBody.absolute(folder) : isText ? nodeDir : parent(file);
         String key = call.header("Idempotency-Key").orElse(null);
-        String content = isText ? recipe : content(file);
         String called = isText ? "recipe" : file.toString();
         String dir = body.text("dir");
         String name = body.text("name");
         int priority = body.integer("priority", 0);
-        return CompletableFuture.supplyAsync(() -> check.look(content, called, base), blocking)
-                .thenCompose(found -> refuseMissing(found, key))
-                .thenCompose(unchecked -> jobs.ask(replyTo -> new JobScheduler.Submit(
-                                key,
-                                content,
-                                called,
-                                base.toString(),
-                                dir,
-                                name,
-                                priority,
-                                call.principal().owner(),
-                                replyTo))
-                        .thenApply(answer -> accepted((JobAnswer.Accepted) answer, unchecked)));
+        JobOwner owner = call.principal().owner();
+        CompletionStage<String> text = isText
+                ? CompletableFuture.completedFuture(recipe)
+                : confinement.check(call, () -> content(file), access -> access.recipeText(file));
+        return text.thenCompose(
+                content -> submit(call, new Request(key, content, called, base, dir, name, priority, owner)));
+    }
+
+    /** A repeated submit gives its job even if its files have gone since, or the token may no longer read them. */
+    private CompletionStage<HttpResponse> submit(Call call, Request request) {
+        return jobs.recall(request.key(), replyTo -> request.submit(request.folder(), replyTo))
+                .thenCompose(earlier -> {
+                    if (earlier.orElse(null) instanceof JobAnswer.Accepted same) {
+                        return CompletableFuture.completedFuture(accepted(same, List.of()));
+                    }
+                    return authorized(call, request)
+                            .exceptionally(refusal -> {
+                                throw earlier.isPresent()
+                                        ? Problem.of((JobAnswer.Refused) earlier.get())
+                                                .exception()
+                                        : new CompletionException(Router.unwrap(refusal));
+                            })
+                            .thenComposeAsync(base -> send(request, base, earlier.isPresent()), blocking);
+                });
+    }
+
+    /** Nothing that the recipe names is opened before this has succeeded. It gives the folder of relative paths. */
+    private CompletionStage<Path> authorized(Call call, Request request) {
+        return confinement.check(call, request::folder, access -> {
+            confinement.requirePriority(call, request.priority());
+            return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
+        });
+    }
+
+    private static Path jobFolder(String dir) {
+        if (dir != null && !dir.startsWith("/")) {
+            throw JsonBody.malformed("dir '" + dir + "' is relative", "Give an absolute path");
+        }
+        return dir == null ? null : JsonBody.absolute(dir);
+    }
+
+    /** @param knownKey whether a job has the key; the scheduler then compares the resolved recipes and makes no job */
+    private CompletionStage<HttpResponse> send(Request request, Path base, boolean knownKey) {
+        RecipeCheck.Found found = check.look(
+                request.text(), request.called(), base, request.owner().confined());
+        if (!found.missing().isEmpty() && !knownKey) {
+            throw ErrorCode.FILES_MISSING
+                    .problem(String.join("\n", found.missing()), "Nothing was submitted")
+                    .exception();
+        }
+        return jobs.ask(replyTo -> request.submit(base, replyTo))
+                .thenApply(answer -> accepted((JobAnswer.Accepted) answer, found.unchecked()));
     }
 
     private static HttpResponse accepted(JobAnswer.Accepted accepted, List<String> unchecked) {
@@ -72,21 +130,6 @@ final class SubmitRoute {
         return Answers.json(accepted.created() ? 202 : 200, told)
                 .addHeader(RawHeader.create(
                         "Location", "/api/v1/jobs/" + accepted.job().id()));
-    }
-
-    /** A submit that is repeated gives its job also when the files have gone since. */
-    private CompletionStage<List<String>> refuseMissing(RecipeCheck.Found found, String key) {
-        if (found.missing().isEmpty()) {
-            return CompletableFuture.completedFuture(found.unchecked());
-        }
-        return jobs.knows(key).thenApply(repeated -> {
-            if (!repeated) {
-                throw ErrorCode.FILES_MISSING
-                        .problem(String.join("\n", found.missing()), "Nothing was submitted")
-                        .exception();
-            }
-            return List.of();
-        });
     }
 
     private static Path parent(Path file) {

@@ -42,12 +42,7 @@ public final class Tokens {
     private static final int MOST = 1000;
 
     /** Who is asking. */
-    public record Principal(String name, Role role, JobOwner owner) {
-        /** One that may have any number of jobs and workers. */
-        Principal(String name, Role role) {
-            this(name, role, new JobOwner(name, 0, 0));
-        }
-    }
+    public record Principal(String name, Role role, JobOwner owner) {}
 
     /** A token that was just made; it is not kept and cannot be shown again. */
     record Made(String token, TokenEntry entry) {}
@@ -299,7 +294,10 @@ public final class Tokens {
         return found == null || found.expired(clock.millis())
                 ? Optional.empty()
                 : Optional.of(new Principal(
-                        found.name(), found.role(), new JobOwner(found.name(), found.jobs(), found.workers())));
+                        found.name(),
+                        found.role(),
+                        new JobOwner(
+                                found.name(), found.jobs(), found.workers(), found.id(), found.role() != Role.ADMIN)));
     }
 
     private static String cookieOf(String pageKey, String hash) {

@@ -45,6 +45,18 @@ public final class Hub implements HubModels {
         return new Hub(settings, HubProgress.NONE, false);
     }
 
+    /**
+     * Asks the hub, without a token, whether it serves a model's files. The cache is not consulted.
+     *
+     * @throws HubException if the model is private, gated or unknown, or the hub cannot be asked
+     */
+    public static void requirePublic(HubSettings settings, HubName name) throws HubException {
+        if (settings.offline()) {
+            throw new HubException(Kind.FAILED, "HF_HUB_OFFLINE is set on the node", "unset it");
+        }
+        new RemoteCommit(settings.anonymous(), name, false, HubProgress.NONE).requireAccess();
+    }
+
     @Override
     public Path folder(HubName pinned) {
         return cache(pinned).snapshot(pinned);

@@ -6,6 +6,8 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +41,31 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
                 .findFirst();
     }
 
-    Path cache() {
+    /** The same settings without an access token. */
+    public HubSettings anonymous() {
+        Map<String, String> without = new HashMap<>(environment);
+        removeToken(without);
+        return new HubSettings(without, firstPause);
+    }
+
+    /** Changes an environment so that hub clients find no token in it, and do not open the token file. */
+    public static void removeToken(Map<String, String> environment) {
+        environment.remove("HF_TOKEN");
+        environment.remove("HUGGING_FACE_HUB_TOKEN");
+        environment.put("HF_TOKEN_PATH", "/dev/null");
+    }
+
+    /** The files in which {@code hf auth login} stores tokens. */
+    public List<Path> tokenFiles() {
+        return List.of(tokenFile(), tokenFile().resolveSibling("stored_tokens"));
+    }
+
+    private Path tokenFile() {
+        return path("HF_TOKEN_PATH").orElseGet(() -> home().resolve("token"));
+    }
+
+    /** The folder of downloaded models. */
+    public Path cache() {
         return path("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE").orElseGet(() -> home().resolve("hub"));
     }
 
@@ -86,7 +112,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     /** The access token: that of the environment, or else the one that {@code hf auth login} stored. */
     Optional<String> token() throws HubException {
         Optional<String> token = first("HF_TOKEN", "HUGGING_FACE_HUB_TOKEN");
-        Path file = path("HF_TOKEN_PATH").orElseGet(() -> home().resolve("token"));
+        Path file = tokenFile();
         if (token.isEmpty() && Files.isRegularFile(file)) {
             try {
                 token = Optional.of(Files.readString(file).strip()).filter(text -> !text.isEmpty());

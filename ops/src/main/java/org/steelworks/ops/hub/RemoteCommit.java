@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -98,6 +99,22 @@ final class RemoteCommit {
                         Kind.FAILED,
                         http.hub() + " states no size and checksum of " + file + ", so it cannot be verified",
                         "set HF_ENDPOINT to another hub"));
+    }
+
+    /** A hub lists the files of a gated model to everyone, and refuses only requests for the files themselves. */
+    void requireAccess() throws HubException {
+        String file = files.keySet().stream()
+                .filter(listed -> listed.matches("[\\w.-]+\\.(safetensors|json)"))
+                .min(Comparator.comparing((String listed) -> listed.endsWith(".json"))
+                        .thenComparing(listed -> listed))
+                .orElse(RepositoryFiles.CONFIG);
+        try (Response response = http.send("HEAD", path(file), 0)) {
+            if (response.status() >= 400) {
+                throw refusal(response, file);
+            }
+        } catch (Transient e) {
+            throw e.failure;
+        }
     }
 
     private Optional<RemoteFile> head(String file) throws HubException, Transient {

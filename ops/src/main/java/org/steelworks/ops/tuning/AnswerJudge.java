@@ -40,7 +40,7 @@ public final class AnswerJudge implements Judge {
         this.seesAll = settings.seesAll();
         boolean asked = !settings.command().isEmpty();
         this.rule = asked ? null : RewardRule.named(settings.reward());
-        this.program = asked ? new RewardProgram(settings.command(), RewardProgram.LIMIT) : null;
+        this.program = asked ? new RewardProgram(settings.command(), RewardProgram.LIMIT, settings.confined()) : null;
     }
 
     /** That of a run; null where its model writes no answers. */

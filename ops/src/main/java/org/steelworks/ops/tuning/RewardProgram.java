@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.ops.access.NodeTokens;
 
 /**
  * A user's program that gives rewards: one line in, one number out. It may end after each answer, or stay and be asked line by
@@ -31,6 +32,7 @@ final class RewardProgram implements AutoCloseable {
 
     private final List<String> command;
     private final Duration limit;
+    private final boolean confined;
     private final ExecutorService thread = Executors.newCachedThreadPool(task -> {
         Thread started = new Thread(task, "steel-reward");
         started.setDaemon(true);
@@ -46,7 +48,9 @@ final class RewardProgram implements AutoCloseable {
 
     private long slowestNs;
 
-    RewardProgram(List<String> command, Duration limit) {
+    /** @param confined whether the program must not inherit the node's tokens */
+    RewardProgram(List<String> command, Duration limit, boolean confined) {
+        this.confined = confined;
         this.command = command;
         this.limit = limit;
     }
@@ -175,6 +179,9 @@ final class RewardProgram implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command);
         // a number that waits in a buffer of Python's would never come
         builder.environment().put("PYTHONUNBUFFERED", "1");
+        if (confined) {
+            NodeTokens.removeFrom(builder.environment());
+        }
         try {
             process = builder.start();
         } catch (IOException e) {

@@ -62,7 +62,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     }
 
     private static Downloaded download(DownloadRequest request, HubSettings settings, ActorRef<Message> self) {
-        Hub hub = new Hub(settings, new HubProgress() {
+        Hub hub = new Hub(request.confined() ? settings.anonymous() : settings, new HubProgress() {
             private long reportedNs = System.nanoTime() - REPORT_NS;
 
             @Override

@@ -22,6 +22,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler.Command;
 import org.steelworks.core.job.JobScheduler.Submit;
 import org.steelworks.ops.hub.Hub;
@@ -88,7 +89,8 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
     }
 
     private void lookUp(Submit submit, List<HubUse> uses, ActorRef<Command> self) {
-        var unused = within(limit, () -> refusal(new Hub(settings, HubProgress.NONE), uses))
+        HubSettings asking = JobOwner.confines(submit.owner()) ? settings.anonymous() : settings;
+        var unused = within(limit, () -> refusal(new Hub(asking, HubProgress.NONE), uses))
                 .thenApply(answer -> answer.orElseGet(
                         () -> refusal(Hub.cacheOnly(settings), uses).map(notCached -> slow())))
                 .exceptionally(bug -> Optional.of(new JobAnswer.Refused(

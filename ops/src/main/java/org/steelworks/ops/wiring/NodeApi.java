@@ -21,6 +21,8 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.access.Access;
+import org.steelworks.ops.access.AccessSettings;
 import org.steelworks.ops.dashboard.Dashboard;
 import org.steelworks.ops.http.ApiRoutes;
 import org.steelworks.ops.http.AuditLog;
@@ -86,15 +88,26 @@ final class NodeApi {
             ActorRef<JobScheduler.Command> scheduler,
             Meters meters) {
         List<HttpSettings> servers;
+        Access access;
         try {
             servers = servers(config);
+            access = new Access(
+                    AccessSettings.from(config, settings.dir(), settings.jobs().dir()), HubSettings.ofProcess());
         } catch (IllegalArgumentException | ConfigException e) {
             return CompletableFuture.failedFuture(new NodeFailure(e.getMessage(), e));
         }
         tokens.shareIn(settings.jobs().database(), settings.name(), system);
         RunCurves curves = new RunCurves();
         List<Endpoint> api = new ApiRoutes(
-                        system, scheduler, state, meters, curves, settings.dir(), tokens, recipeCheck(config, settings))
+                        system,
+                        scheduler,
+                        state,
+                        meters,
+                        curves,
+                        settings.dir(),
+                        tokens,
+                        recipeCheck(config, settings),
+                        access)
                 .endpoints();
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
         system.getWhenTerminated().whenComplete((done, failure) -> audit.close());
@@ -140,9 +153,11 @@ final class NodeApi {
         boolean others = NodeFeed.joinable(settings);
         MissingFilesRule rule = new MissingFilesRule(
                 settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
-        RecipeReader recipes = RunRecipes.reader().withHub(new Hub(HubSettings.ofProcess(), HubProgress.NONE));
+        HubSettings hub = HubSettings.ofProcess();
         RecipeCheck.Found nothing = new RecipeCheck.Found(List.of(), List.of());
-        RecipeCheck check = (text, name, folder) -> {
+        RecipeCheck check = (text, name, folder, confined) -> {
+            RecipeReader recipes =
+                    RunRecipes.reader().withHub(new Hub(confined ? hub.anonymous() : hub, HubProgress.NONE));
             try {
                 return rule.decide(
                         RecipeFiles.missing(recipes.read(text, name, folder, Overrides.none()), copies::here));
@@ -150,10 +165,11 @@ final class NodeApi {
                 return nothing;
             }
         };
-        return (text, name, folder) -> recipes.hubNames(text, name, folder).isEmpty()
-                ? check.look(text, name, folder)
-                : HubLookups.within(HubLookups.ANSWER_WITHIN, () -> check.look(text, name, folder))
-                        .join()
-                        .orElse(nothing);
+        return (text, name, folder, confined) ->
+                RunRecipes.reader().hubNames(text, name, folder).isEmpty()
+                        ? check.look(text, name, folder, confined)
+                        : HubLookups.within(HubLookups.ANSWER_WITHIN, () -> check.look(text, name, folder, confined))
+                                .join()
+                                .orElse(nothing);
     }
 }

@@ -157,7 +157,8 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
                 throw new IOException(refusal);
             }
             boolean isMade = TuningRun.isMade(dir);
-            RunSpec prepared = TuningRun.prepared(request.recipe().spec(), dir);
+            RunSpec asked = request.recipe().spec();
+            RunSpec prepared = TuningRun.prepared(request.confined() ? asked.asConfined() : asked, dir);
             DataRecord record = RunDataFile.read(dir);
             return new Looked(
                     prepared,

@@ -118,7 +118,8 @@ class WrongMessageTest implements Fuzzed {
                         "cmmlu",
                         3,
                         64,
-                        kit.<EvalProtocol.Report>createTestProbe().getRef()),
+                        kit.<EvalProtocol.Report>createTestProbe().getRef(),
+                        true),
                 new WorkerControl.Drain(
                         "node-1",
                         true,

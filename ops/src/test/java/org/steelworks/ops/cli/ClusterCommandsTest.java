@@ -2,6 +2,7 @@ package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -32,6 +34,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.http.RunningServer;
+import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.process.WorkerControl;
 import org.steelworks.ops.status.KnownNode;
 import org.steelworks.ops.status.StatusBoard;
@@ -48,7 +51,10 @@ class ClusterCommandsTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = new RunningServer(Files.createDirectories(folder.resolve("节点 一")));
+        server = new RunningServer(
+                Files.createDirectories(folder.resolve("节点 一")),
+                ConfigFactory.parseMap(Map.of("steel.access.read-roots", List.of(folder.toString()))),
+                HubSettings.ofProcess());
         Files.copy(TinyModel.golden("raw_raw/config.json"), folder.resolve("tiny.json"));
         recipe = Files.writeString(folder.resolve("春天.yaml"), RunningServer.RECIPE);
     }

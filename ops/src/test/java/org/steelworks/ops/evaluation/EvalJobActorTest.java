@@ -81,6 +81,7 @@ class EvalJobActorTest {
                 fence,
                 scheduler.getRef(),
                 kit.system().ignoreRef(),
+                false,
                 false);
         return kit.spawn(EvalJob.launch(request, news -> {}, Clock.systemUTC()), DispatcherSelector.blocking());
     }

@@ -23,7 +23,12 @@ class AuditLogTest {
     @Test
     void itSaysWhoAskedForWhat() throws IOException {
         try (AuditLog log = new AuditLog(folder, clock)) {
-            log.add(new Tokens.Principal("night \"shift\"", Role.OPERATOR), "POST", "/api/v1/jobs/a/stop", 202, "r-1");
+            log.add(
+                    new Tokens.Principal("night \"shift\"", Role.OPERATOR, null),
+                    "POST",
+                    "/api/v1/jobs/a/stop",
+                    202,
+                    "r-1");
             log.add(null, "DELETE", "/api/v1/jobs/a", 401, "r-2");
         }
 

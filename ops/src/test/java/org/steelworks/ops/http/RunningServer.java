@@ -41,7 +41,10 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.ops.access.Access;
+import org.steelworks.ops.access.AccessSettings;
 import org.steelworks.ops.dashboard.Dashboard;
+import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.StatusBoard;
 
@@ -79,25 +82,28 @@ public final class RunningServer implements AutoCloseable {
     public final BlockingQueue<RunRequest> runs = new LinkedBlockingQueue<>();
 
     public RunningServer(Path folder) throws Exception {
-        this(folder, Clock.systemUTC(), Map.of());
+        this(folder, Clock.systemUTC());
     }
 
     /** {@code boardClock} tells the status board how long things have been so. */
     public RunningServer(Path folder, Clock boardClock) throws Exception {
-        this(folder, boardClock, Map.of());
+        this(folder, boardClock, ConfigFactory.empty(), HubSettings.ofProcess());
     }
 
     /** @param http settings below {@code steel.http} that differ from the usual ones */
     RunningServer(Path folder, Map<String, String> http) throws Exception {
-        this(folder, Clock.systemUTC(), http);
+        this(folder, ConfigFactory.parseMap(http).atPath("steel.http"), HubSettings.ofProcess());
     }
 
-    private RunningServer(Path folder, Clock boardClock, Map<String, String> http) throws Exception {
+    /** @param settings those that differ from the usual ones */
+    public RunningServer(Path folder, Config settings, HubSettings hub) throws Exception {
+        this(folder, Clock.systemUTC(), settings, hub);
+    }
+
+    private RunningServer(Path folder, Clock boardClock, Config given, HubSettings hub) throws Exception {
         this.folder = folder;
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        Config root = ConfigFactory.parseMap(http)
-                .atPath("steel.http")
-                .withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
+        Config root = given.withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
                 .withFallback(ConfigFactory.load());
         JobSettings jobs = JobSettings.from(root, folder);
         JournalSchema.ensure(jobs.database());
@@ -126,7 +132,8 @@ public final class RunningServer implements AutoCloseable {
                         curves,
                         folder,
                         tokens,
-                        (recipe, name, at) -> found)
+                        (recipe, name, at, confined) -> found,
+                        new Access(AccessSettings.from(root, folder, jobs.dir()), hub))
                 .endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, tokens, false);
         endpoints.addAll(dashboard.endpoints());

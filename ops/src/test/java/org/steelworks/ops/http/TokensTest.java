@@ -40,9 +40,9 @@ class TokensTest {
 
         Tokens second = open(5);
 
-        assertThat(second.byToken(admin)).contains(new Tokens.Principal("admin", Role.ADMIN));
-        assertThat(second.byToken(viewer)).contains(new Tokens.Principal("eve", Role.VIEWER));
-        assertThat(second.byCookie(cookie)).contains(new Tokens.Principal("eve", Role.VIEWER));
+        assertThat(second.byToken(admin)).get().extracting("name", "role").containsExactly("admin", Role.ADMIN);
+        assertThat(second.byToken(viewer)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
+        assertThat(second.byCookie(cookie)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
         assertThat(second.byToken(cookie)).isEmpty();
         assertThat(second.byToken(viewer + "x")).isEmpty();
         assertThat(Files.readString(second.tokenFile()).strip()).isEqualTo(admin);
@@ -124,14 +124,17 @@ class TokensTest {
                 tokens.agree("node");
             }
             one.agree("node");
-            assertThat(one.byToken("steel_two")).contains(new Tokens.Principal("admin", Role.ADMIN));
+            assertThat(one.byToken("steel_two"))
+                    .get()
+                    .extracting("name", "role")
+                    .containsExactly("admin", Role.ADMIN);
             assertThat(two.byToken("steel_one")).isPresent();
             assertThat(two.byCookie(one.cookieFor("steel_one"))).isPresent();
 
             Tokens.Made made = one.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
             eve = made.token();
             two.agree("node");
-            assertThat(two.byToken(eve)).contains(new Tokens.Principal("eve", Role.VIEWER));
+            assertThat(two.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
             two.revoke(made.entry().id());
             assertThat(one.byToken(eve)).as("one has not asked since").isPresent();
             one.agree("node");
@@ -177,13 +180,18 @@ class TokensTest {
                 tokens.agree("node");
             }
 
-            String ada = one.make(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin")
-                    .token();
+            Tokens.Made ada = one.make(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
             two.agree("node");
 
-            assertThat(two.byToken("steel_old")).contains(new Tokens.Principal("old", Role.VIEWER));
-            assertThat(two.byToken(ada))
-                    .contains(new Tokens.Principal("ada", Role.SUBMITTER, new JobOwner("ada", 2, 3)));
+            assertThat(two.byToken("steel_old"))
+                    .get()
+                    .extracting("name", "role")
+                    .containsExactly("old", Role.VIEWER);
+            assertThat(two.byToken(ada.token()))
+                    .contains(new Tokens.Principal(
+                            "ada",
+                            Role.SUBMITTER,
+                            new JobOwner("ada", 2, 3, ada.entry().id(), true)));
         }
     }
 }

@@ -83,6 +83,7 @@ class CleaningJobActorTest {
                 fence,
                 scheduler.getRef(),
                 kit.system().ignoreRef(),
+                false,
                 false);
         return kit.spawn(CleaningJob.launch(request, news::add, Clock.systemUTC()), DispatcherSelector.blocking());
     }

@@ -32,7 +32,7 @@ class AnswerJudgeTest {
 
     private static ObjectiveSpec.Grpo settings(String reward, List<String> command, boolean seesAll) {
         return new ObjectiveSpec.Grpo(
-                2, 16, 16, 1, 1, 0.2, 0.001, 0, true, ObjectiveSpec.Mean.TOKEN, reward, command, seesAll);
+                2, 16, 16, 1, 1, 0.2, 0.001, 0, true, ObjectiveSpec.Mean.TOKEN, reward, command, seesAll, false);
     }
 
     private static Judge.Judged judged(

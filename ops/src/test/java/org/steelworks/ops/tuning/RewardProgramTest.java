@@ -30,7 +30,7 @@ class RewardProgramTest {
     private RewardProgram program(String script, Duration limit) throws IOException {
         Path file = dir.resolve("reward.sh");
         Files.writeString(file, script.replace("LOG", dir.resolve("starts").toString()));
-        return new RewardProgram(List.of("sh", file.toString()), limit);
+        return new RewardProgram(List.of("sh", file.toString()), limit, false);
     }
 
     @Test
@@ -100,7 +100,7 @@ class RewardProgramTest {
 
     @Test
     void shouldSayThatThereIsNoSuchProgram() {
-        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SOON)) {
+        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SOON, false)) {
             assertThatThrownBy(() -> program.reward("a", RewardProgramTest::nothing))
                     .hasMessageContaining("cannot be started");
         }

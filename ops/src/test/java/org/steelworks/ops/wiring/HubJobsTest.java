@@ -3,6 +3,7 @@ package org.steelworks.ops.wiring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.steelworks.ops.hub.LocalHub.FIRST;
 import static org.steelworks.ops.hub.LocalHub.NAME;
 import static org.steelworks.ops.hub.LocalHub.SECOND;
@@ -30,6 +31,7 @@ import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
@@ -227,13 +229,41 @@ class HubJobsTest {
                 .contains("no revision " + SECOND);
     }
 
+    @Test
+    void aConfinedJobIsLookedUpAndDownloadedWithoutTheNodesToken() {
+        settings = server.settings(folder.resolve("home"), "HF_TOKEN", "marker");
+        TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
+        TestProbe<JobAnswer> answers = KIT.createTestProbe();
+        JobOwner ada = new JobOwner("ada", 0, 0, "1", true);
+        scheduler(scheduled, SOON)
+                .tell(new JobScheduler.Submit(
+                        null, SFT, "recipe", folder.toString(), null, null, 0, ada, answers.ref()));
+        scheduled.expectMessageClass(JobScheduler.Submit.class, SOON);
+
+        TestProbe<RunCommand> run = KIT.createTestProbe();
+        download(FIRST, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
+        run.expectMessage(SOON, new RunCommand.Scale(2));
+        assertThat(server.downloads()).isNotEmpty();
+        assertThat(server.seen).extracting(LocalHub.Seen::authorization).containsOnlyNulls();
+
+        download(SECOND, KIT.createTestProbe(), run, false);
+        await().atMost(SOON)
+                .until(() -> server.seen.stream().anyMatch(seen -> "Bearer marker".equals(seen.authorization())));
+    }
+
     private ActorRef<RunCommand> download(String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run) {
+        return download(commit, updates, run, false);
+    }
+
+    private ActorRef<RunCommand> download(
+            String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run, boolean confined) {
         return KIT.spawn(DownloadingRun.launch(
                 new DownloadRequest(
                         List.of(new HubUse("model.init", new HubName(NAME, commit), HubPart.MODEL)),
                         3,
                         updates.ref(),
-                        () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore())),
+                        () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore()),
+                        confined),
                 settings));
     }
 

@@ -8,6 +8,9 @@ import java.util.function.Consumer;
 
 /** The checked values of an operator's parameters, given or fallen back to. */
 final class Arguments {
+    /** Ends the name of every parameter that names a file, so that {@link OperatorRecipeReader#namedModels} finds it. */
+    static final String MODEL_SUFFIX = "_model";
+
     private final Map<String, Object> values = new HashMap<>();
 
     private final ModelFolders folders;
@@ -41,6 +44,10 @@ final class Arguments {
      * @param what the file is, for messages
      */
     Path model(String what, String parameter, String... names) {
+        if (!parameter.endsWith(MODEL_SUFFIX)) {
+            throw new IllegalStateException(
+                    "the parameter " + parameter + " names a file and must end in " + MODEL_SUFFIX);
+        }
         Path file = folders.find(what, parameter, textOrNothing(parameter), names);
         models.accept(file);
         return file;

@@ -127,6 +127,36 @@ public final class OperatorRecipeReader {
         }
     }
 
+    /**
+     * The model files that the parameters of a recipe name. Opens none of them.
+     *
+     * @throws OperatorRecipeException if the text has no list of operators
+     */
+    public static List<Path> namedModels(String file, String yaml) {
+        if (!(YamlTree.parse(file, yaml) instanceof YamlNode.Mapping root)
+                || !(withoutRepeats(file, root).get(PROCESS) instanceof YamlNode.Sequence process)) {
+            throw new OperatorRecipeException(file, 0, "key \"process\" must list the operators in order");
+        }
+        List<Path> models = new ArrayList<>();
+        for (YamlNode item : process.items()) {
+            for (YamlNode.Entry operator : entries(item)) {
+                for (YamlNode.Entry parameter : entries(operator.value())) {
+                    if (parameter.key().endsWith(Arguments.MODEL_SUFFIX)
+                            && parameter.value() instanceof YamlNode.Scalar scalar
+                            && scalar.value() instanceof String path
+                            && !path.isEmpty()) {
+                        models.add(folder(file).resolve(path).normalize());
+                    }
+                }
+            }
+        }
+        return models;
+    }
+
+    private static List<YamlNode.Entry> entries(YamlNode node) {
+        return node instanceof YamlNode.Mapping mapping ? mapping.entries() : List.of();
+    }
+
     private static String recipeName(String file) {
         return file.substring(Math.max(file.lastIndexOf('/'), file.lastIndexOf('\\')) + 1)
                 .replaceFirst("\\.ya?ml$", "");

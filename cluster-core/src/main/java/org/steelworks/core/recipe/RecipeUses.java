@@ -1,0 +1,131 @@
+package org.steelworks.core.recipe;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.RecipeUse.Purpose;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunKind;
+
+/** Lists the paths and programs that a recipe and its stages name. It opens no file and asks no hub. */
+public final class RecipeUses {
+    /** Every key of type {@link ValueType.PathText} needs an entry: its type does not say whether it is read or written. */
+    private static final Map<String, Purpose> PATHS = Map.of(
+            "checkpoint.dir", Purpose.OUTPUT,
+            "prepare.out", Purpose.OUTPUT,
+            "prepare.recipe", Purpose.OPERATORS,
+            "eval.data", Purpose.DATA,
+            "verify.run", Purpose.VERIFIED_RUN,
+            "verify.checkpoints", Purpose.HELD_CHECKPOINTS);
+
+    /** Reads the stages of a pipeline that are files. */
+    @FunctionalInterface
+    public interface StageFiles {
+        /** Gives the text of a file to {@code parser} and returns its result, or throws if the file may not be read. */
+        RunKind read(String key, Path file, Function<String, RunKind> parser);
+    }
+
+    private final StageFiles files;
+    private final List<RecipeUse> uses = new ArrayList<>();
+
+    private RecipeUses(StageFiles files) {
+        this.files = files;
+    }
+
+    /**
+     * The uses in the order of the recipe.
+     *
+     * @param name what messages call the recipe
+     * @param folder against which relative paths are resolved
+     * @throws RecipeException if a key is unknown, missing or of the wrong type
+     */
+    public static List<RecipeUse> of(String text, String name, Path folder, StageFiles files) {
+        RecipeUses found = new RecipeUses(files);
+        found.add(RecipeReader.parsed(text, name), name, folder, "", false);
+        return List.copyOf(found.uses);
+    }
+
+    /** @param follows whether it is a stage that starts from the model of an earlier one */
+    private RunKind add(YamlValue root, String name, Path folder, String prefix, boolean follows) {
+        if (!prefix.isEmpty()) {
+            RecipeReader.requireStage(root);
+        }
+        RecipeValues values = RecipeReader.values(root, name, folder, Overrides.none(), follows);
+        RunKind kind = values.kind();
+        for (RecipeKey key : RecipeKeys.all()) {
+            Object value = values.get(key.path());
+            if (key.kinds().contains(kind) && value != null) {
+                if (key.type() instanceof ValueType.Stages) {
+                    addStages((List<?>) value, name, folder);
+                } else {
+                    addKey(prefix + key.path(), key, value, values.written(key.path()), folder);
+                }
+            }
+        }
+        return kind;
+    }
+
+    private void addStages(List<?> stages, String name, Path folder) {
+        boolean trained = false;
+        for (int i = 0; i < stages.size(); i++) {
+            String key = RecipeKeys.STAGES + "." + (i + 1);
+            boolean follows = trained;
+            try {
+                if (stages.get(i) instanceof YamlValue.Scalar path) {
+                    Path file = folder.resolve(path.text()).toAbsolutePath().normalize();
+                    Function<String, RunKind> parser = text -> add(
+                            RecipeReader.parsed(text, path.text()), path.text(), file.getParent(), key + ".", follows);
+                    trained |= files.read(key, file, parser).trains();
+                } else {
+                    trained |= add((YamlValue) stages.get(i), name, folder, key + ".", follows)
+                            .trains();
+                }
+            } catch (RecipeException e) {
+                throw RecipeReader.ofStage(i + 1, e);
+            }
+        }
+    }
+
+    private void addKey(String name, RecipeKey key, Object value, YamlValue written, Path folder) {
+        ValueType type = key.type();
+        if (type instanceof ValueType.ModelText) {
+            String text = ((YamlValue.Scalar) written).text();
+            Purpose purpose = key.path().equals("eval.model") ? Purpose.SCORED_MODEL : Purpose.MODEL;
+            uses.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
+        } else if (type instanceof ValueType.PathText path) {
+            if (!path.words().contains((String) value)) {
+                Purpose purpose = Optional.ofNullable(PATHS.get(key.path()))
+                        .orElseThrow(() -> new IllegalStateException("the key " + key.path() + " has no purpose"));
+                addPath(name, purpose, (String) value);
+            }
+        } else if (type instanceof ValueType.Command && written instanceof YamlValue.Items words) {
+            if (!words.values().isEmpty()) {
+                uses.add(new RecipeUse.Program(
+                        name,
+                        words.values().stream()
+                                .map(word -> ((YamlValue.Scalar) word).text())
+                                .toList(),
+                        ((List<?>) value).stream().map(String.class::cast).toList()));
+            }
+        } else if (value instanceof List<?> elements) {
+            for (Object element : elements) {
+                if (element instanceof ShardSource shards) {
+                    addPath(name, Purpose.DATA, shards.path());
+                } else if (element instanceof ExamplesSpec.Source examples) {
+                    addPath(name, Purpose.DATA, examples.path());
+                } else if (type instanceof ValueType.Paths) {
+                    addPath(name, Purpose.DATA, (String) element);
+                }
+            }
+        }
+    }
+
+    private void addPath(String key, Purpose purpose, String path) {
+        uses.add(new RecipeUse.File(key, purpose, Path.of(path), Optional.empty()));
+    }
+}
