@@ -1,0 +1,90 @@
+package org.steelworks.core.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * A page of docs/reference that a test builds from the code. {@code -Dsteel.docs.write=true} rewrites the page instead
+ * of failing when it is out of date.
+ */
+public final class ReferencePage {
+    /** The first line of every generated page. */
+    public static final String MARK = "<!-- Generated from the code. CONTRIBUTING.md says how to update this page. -->";
+
+    /** Characters of a line outside tables. */
+    public static final int WIDTH = 120;
+
+    private final StringBuilder text = new StringBuilder(MARK).append('\n');
+
+    public ReferencePage(String title) {
+        heading(1, title);
+    }
+
+    public void heading(int level, String title) {
+        text.append('\n').append("#".repeat(level)).append(' ').append(title).append('\n');
+    }
+
+    public void paragraph(String markdown) {
+        text.append('\n').append(wrapped(markdown));
+    }
+
+    /** Preformatted lines. */
+    public void block(String lines) {
+        text.append("\n```text\n");
+        lines.lines().forEach(line -> text.append(wrapped(line)));
+        text.append("```\n");
+    }
+
+    /** Starts a table. */
+    public void table(String... columns) {
+        text.append('\n');
+        row(columns);
+        text.append("|---".repeat(columns.length)).append("|\n");
+    }
+
+    /** Adds a row of Markdown cells. */
+    public void row(String... cells) {
+        for (String cell : cells) {
+            text.append("| ")
+                    .append(cell.replace("|", "\\|").replace('\n', ' '))
+                    .append(' ');
+        }
+        text.append("|\n");
+    }
+
+    /** Plain text as Markdown. */
+    public static String escaped(String plain) {
+        return plain.strip().replaceAll("[\\\\*<$]", "\\\\$0");
+    }
+
+    public static String code(Object value) {
+        return "`" + value + "`";
+    }
+
+    /** Fails unless the file of that name has this content. */
+    public void assertStoredAs(String name) throws IOException {
+        Path file = Path.of("../docs/reference", name);
+        if (Boolean.getBoolean("steel.docs.write")) {
+            Files.writeString(file, text);
+        }
+        assertThat(file)
+                .usingCharset(StandardCharsets.UTF_8)
+                .as("docs/reference/%s is out of date; run this test with -Dsteel.docs.write=true", name)
+                .hasContent(text.toString());
+    }
+
+    private static String wrapped(String line) {
+        StringBuilder lines = new StringBuilder();
+        String rest = line.stripTrailing();
+        while (rest.length() > WIDTH && rest.lastIndexOf(' ', WIDTH) > 0) {
+            int end = rest.lastIndexOf(' ', WIDTH);
+            lines.append(rest, 0, end).append('\n');
+            rest = rest.substring(end + 1);
+        }
+        return lines.append(rest).append('\n').toString();
+    }
+}

@@ -1,0 +1,42 @@
+package org.steelworks.ops.docs;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Wording that hides a standard term from a reader who searches for it. To ban a word, add a line. */
+final class BannedWords {
+    private static final List<Ban> BANS = List.of(
+            ban("(go|goes|going|gone|went) on", "resume, continue"),
+            ban(
+                    "behind (the|a|an|it|that|each|its|these)(?! (reverse proxy|proxy|firewall|NAT|load balancer))",
+                    "after"),
+            ban("mend(s|ed)?", "fix"),
+            ban("passed over|(?<!\\b(a|one|the|each) )pass(es)? over", "skip"),
+            ban("processors?", "CPU"),
+            ban("cages?", "sandbox"),
+            ban("science", "hyperparameters"),
+            ban("rivals?", "baseline"),
+            ban("cleanings|(a|the) cleaning(?! (recipe|operator))", "preprocessing job"),
+            ban("models? of others|foreign models?", "Hugging Face model"),
+            ban("(first|second) compiler", "C1, C2"),
+            ban("is no (file|folder|number|text)(?=[.,:;]|$)", "is not a ..."));
+
+    private record Ban(Pattern words, String instead) {}
+
+    private BannedWords() {}
+
+    private static Ban ban(String words, String instead) {
+        return new Ban(Pattern.compile("\\b(" + words + ")\\b", Pattern.CASE_INSENSITIVE), instead);
+    }
+
+    /** One complaint for each use in the text, with what to write instead. */
+    static List<String> in(String text) {
+        String oneLine = text.replaceAll("\\s+", " ");
+        return BANS.stream()
+                .flatMap(ban -> ban.words()
+                        .matcher(oneLine)
+                        .results()
+                        .map(found -> "\"" + found.group() + "\": write " + ban.instead()))
+                .toList();
+    }
+}

@@ -1,0 +1,136 @@
+package org.steelworks.ops.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.testkit.ReferencePage;
+
+/** Links, wording and line length of all Markdown files. */
+class ManualTest {
+    /** Exempt from the checks of wording and line length. Remove a page when it is rewritten, and add none. */
+    private static final Set<String> NOT_REWRITTEN =
+            Set.of("docs/api.md", "docs/benchmarks.md", "docs/faults.md", "docs/machines.md", "docs/operations.md");
+
+    /** Former locations of pages, to which the pages above still link. */
+    private static final Pattern MOVED = Pattern.compile("decisions/00[0-3].*|timeouts\\.md.*");
+
+    private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
+
+    @Test
+    void shouldResolveEveryRelativeLinkAndAnchor() throws IOException {
+        List<Page> pages = Page.all();
+        List<String> broken = new ArrayList<>();
+        for (Page page : pages) {
+            broken.addAll(brokenLinks(page));
+        }
+
+        assertThat(pages).extracting(Page::name).contains("README.md", "docs/guides/tutorial.md");
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void shouldFindMissingFilesAndAnchors(@TempDir Path folder) throws IOException {
+        Files.writeString(folder.resolve("b.md"), "## The `x` key, again\n```sh\n# comment\n```\n");
+        Path page = Files.writeString(
+                folder.resolve("a.md"),
+                """
+                # Top
+                [ok](#top) [ok](b.md#the-x-key-again) [ok](https://example.org/c.md) `[code](c.md)`
+                [bad](c.md) [bad](b.md#comment) [bad](#bottom)
+                """);
+
+        assertThat(brokenLinks(Page.read(page)))
+                .map(complaint -> complaint.substring(complaint.lastIndexOf("a.md:")))
+                .containsExactly("a.md:3: c.md", "a.md:3: b.md#comment", "a.md:3: #bottom");
+    }
+
+    /** Generated pages are left out, because their wording is that of the code. */
+    @Test
+    void shouldUseStandardWords() throws IOException {
+        List<String> uses = new ArrayList<>();
+        for (Page page : rewritten()) {
+            if (!page.generated()) {
+                String prose = page.lines().stream().map(Page.Line::prose).collect(Collectors.joining("\n"));
+                BannedWords.in(prose).forEach(use -> uses.add(page.name() + ": " + use));
+            }
+        }
+
+        assertThat(uses).isEmpty();
+    }
+
+    @Test
+    void shouldFindBannedWordsAcrossLinesButNotInsideOtherWords() {
+        assertThat(BannedWords.in("The run goes\non. Mend it."))
+                .containsExactly("\"goes on\": write resume, continue", "\"Mend\": write fix");
+        assertThat(BannedWords.in("We recommend a preprocessor behind a proxy."))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldWrapLinesOutsideTables() throws IOException {
+        List<String> tooLong = new ArrayList<>();
+        for (Page page : rewritten()) {
+            page.lines().stream()
+                    .filter(line -> line.text().length() > ReferencePage.WIDTH)
+                    .filter(line -> !line.text().startsWith("|"))
+                    .forEach(line -> tooLong.add(page.at(line) + line.text().length() + " characters"));
+        }
+
+        assertThat(tooLong).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "README.md, capitals.yaml",
+        "README.zh.md, capitals.yaml",
+        "docs/guides/fine-tuning.md, capitals.yaml",
+        "docs/guides/pretraining.md, own-text.yaml",
+        "docs/guides/tutorial.md, tutorial.yaml"
+    })
+    void shouldQuoteExampleRecipesExactly(String page, String recipe) throws IOException {
+        assertThat(Files.readString(Page.HOME.resolve(page)))
+                .contains(Files.readString(Page.HOME.resolve("docs/examples").resolve(recipe)));
+    }
+
+    private static List<Page> rewritten() throws IOException {
+        return Page.all().stream()
+                .filter(page -> !NOT_REWRITTEN.contains(page.name()))
+                .toList();
+    }
+
+    private static List<String> brokenLinks(Page page) throws IOException {
+        List<String> broken = new ArrayList<>();
+        for (Page.Line line : page.lines()) {
+            for (MatchResult link : LINK.matcher(line.prose()).results().toList()) {
+                String target = link.group(1);
+                boolean exempt = target.matches("[a-z]+:.*")
+                        || (NOT_REWRITTEN.contains(page.name())
+                                && MOVED.matcher(target).matches());
+                if (!exempt && !resolves(Page.HOME.resolve(page.name()), target)) {
+                    broken.add(page.at(line) + target);
+                }
+            }
+        }
+        return broken;
+    }
+
+    private static boolean resolves(Path from, String target) throws IOException {
+        String[] parts = target.split("#", 2);
+        Path file = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]);
+        return parts.length == 1
+                ? Files.exists(file)
+                : Files.isRegularFile(file) && Page.read(file).anchors().contains(parts[1]);
+    }
+}

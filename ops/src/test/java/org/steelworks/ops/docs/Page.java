@@ -1,0 +1,94 @@
+package org.steelworks.ops.docs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.core.testkit.ReferencePage;
+
+/**
+ * A Markdown file of the repository.
+ *
+ * @param name its path from the repository's root
+ */
+record Page(String name, List<Line> lines) {
+    static final Path HOME = Path.of("..").toAbsolutePath().normalize();
+
+    /** @param fenced whether it belongs to a code block */
+    record Line(int number, String text, boolean fenced) {
+        /** The text without code. */
+        String prose() {
+            return fenced ? "" : text.replaceAll("`[^`]*`", "`code`");
+        }
+    }
+
+    static Page read(Path file) throws IOException {
+        List<Line> lines = new ArrayList<>();
+        boolean fenced = false;
+        for (String text : Files.readAllLines(file)) {
+            boolean fence = text.strip().startsWith("```");
+            lines.add(new Line(lines.size() + 1, text, fenced || fence));
+            fenced ^= fence;
+        }
+        return new Page(HOME.relativize(file).toString(), lines);
+    }
+
+    /** All pages, except in build output and in folders that a user's commands created in the repository. */
+    static List<Page> all() throws IOException {
+        List<Page> pages = new ArrayList<>();
+        try (Stream<Path> top = Files.list(HOME)) {
+            for (Path root : top.filter(Page::isSource).sorted().toList()) {
+                try (Stream<Path> files = Files.walk(root)) {
+                    for (Path file : files.filter(Page::isPage).sorted().toList()) {
+                        pages.add(read(file));
+                    }
+                }
+            }
+        }
+        return pages;
+    }
+
+    private static boolean isSource(Path top) {
+        return Files.isRegularFile(top)
+                || Files.exists(top.resolve("pom.xml"))
+                || Set.of("docs", "tools", "bench", ".ci")
+                        .contains(top.getFileName().toString());
+    }
+
+    private static boolean isPage(Path file) {
+        String name = HOME.relativize(file).toString();
+        return name.endsWith(".md") && !name.contains("/target/");
+    }
+
+    boolean generated() {
+        return !lines.isEmpty() && lines.get(0).text().equals(ReferencePage.MARK);
+    }
+
+    /** The anchors that GitHub gives the headings. */
+    Set<String> anchors() {
+        Set<String> anchors = new HashSet<>();
+        for (Line line : lines) {
+            if (!line.fenced() && line.text().matches("#+ .*")) {
+                String anchor = line.text()
+                        .replaceFirst("#+ ", "")
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^\\p{L}\\p{N} _-]", "")
+                        .replace(' ', '-');
+                String unique = anchor;
+                for (int repeat = 1; !anchors.add(unique); repeat++) {
+                    unique = anchor + "-" + repeat;
+                }
+            }
+        }
+        return anchors;
+    }
+
+    String at(Line line) {
+        return name + ":" + line.number() + ": ";
+    }
+}

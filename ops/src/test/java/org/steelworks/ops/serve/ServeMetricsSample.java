@@ -1,0 +1,13 @@
+package org.steelworks.ops.serve;
+
+/** The model server's metrics after one request, for tests in other packages. */
+public final class ServeMetricsSample {
+    private ServeMetricsSample() {}
+
+    /** In Prometheus' text format. */
+    public static String scrape() {
+        ServeMetrics metrics = new ServeMetrics(() -> 0);
+        metrics.answered("/v1/completions", 200);
+        return metrics.text();
+    }
+}
