@@ -79,7 +79,9 @@ public final class OpenApiContract {
         if (operation == null) {
             found = status == 404 || status == 405 ? List.of() : List.of("the operation is not documented");
         } else {
-            found = violations(operation + "/responses/" + status, mediaType, body);
+            String exact = operation + "/responses/" + status;
+            String range = operation + "/responses/" + status / 100 + "XX";
+            found = violations(document.at(exact).isMissingNode() ? range : exact, mediaType, body);
         }
         return found.stream()
                 .map(violation -> method + " " + path + " " + status + ": " + violation)
@@ -100,14 +102,18 @@ public final class OpenApiContract {
         if (!response.path("content").has(mediaType)) {
             return List.of("the media type " + mediaType + " is not documented");
         }
-        if (body == null || !mediaType.endsWith("json")) {
-            return List.of();
+        String content = pointer + "/content/" + escaped(mediaType);
+        if (body != null && document.at(content).has("x-event")) {
+            return body.lines()
+                    .filter(line -> line.startsWith("data: {"))
+                    .flatMap(line -> violations(content + "/x-event", line.substring("data: ".length())).stream())
+                    .toList();
         }
-        return violations(pointer + "/content/" + escaped(mediaType) + "/schema", body);
+        return body == null || !mediaType.endsWith("json") ? List.of() : violations(content + "/schema", body);
     }
 
     /** The ways in which a JSON text differs from the schema at a JSON pointer. */
-    public List<String> violations(String pointer, String body) {
+    private List<String> violations(String pointer, String body) {
         try {
             return schemas.computeIfAbsent(pointer, this::schema).validate(json.readTree(body)).stream()
                     .map(Object::toString)

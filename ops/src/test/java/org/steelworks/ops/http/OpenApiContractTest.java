@@ -38,7 +38,7 @@ class OpenApiContractTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/org/steelworks/ops/http/openapi.json"})
+    @ValueSource(strings = {"/org/steelworks/ops/http/openapi.json", "/org/steelworks/ops/serve/page/openapi.json"})
     void shouldNameEveryObjectSchemaAndResolveEveryReference(String resource) {
         JsonNode document = new OpenApiContract(resource).document();
         assertThat(document.path("paths").findParents("properties"))

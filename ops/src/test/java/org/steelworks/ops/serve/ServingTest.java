@@ -35,11 +35,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 import org.steelworks.eval.model.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.http.OpenApiContract;
 
 /** A real server over a model of random weights that knows single bytes; 261 ends a message, 259 pads. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ServingTest {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final OpenApiContract CONTRACT = new OpenApiContract("/org/steelworks/ops/serve/page/openapi.json");
     private static final String KEY = "a secret of this test";
     private static final String ASK = "\"messages\":[{\"role\":\"user\",\"content\":\"hi\"}]";
     /** So that an answer does not end by itself. */
@@ -76,13 +78,36 @@ class ServingTest {
     }
 
     private HttpResponse<String> post(String path, String body) throws IOException, InterruptedException {
-        return client.send(
-                request(path).POST(HttpRequest.BodyPublishers.ofString(body)).build(),
-                HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
+        return send(
+                request(path).POST(HttpRequest.BodyPublishers.ofString(body)).build());
     }
 
     private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-        return client.send(request(path).build(), HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
+        return send(request(path).build());
+    }
+
+    /** Every response must be as {@code openapi.json} describes it. The files of the chat page are not described there. */
+    private HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
+        HttpResponse<String> response =
+                client.send(request, HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
+        String path = request.uri().getPath();
+        if (!request.method().equals("GET") || PageFiles.at(path).isEmpty()) {
+            String type =
+                    response.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
+            assertThat(CONTRACT.violations(request.method(), path, response.statusCode(), type, response.body()))
+                    .isEmpty();
+        }
+        return response;
+    }
+
+    @Test
+    void everyDocumentedOperationIsServed() throws Exception {
+        for (var path : CONTRACT.document().path("paths").properties()) {
+            HttpResponse<String> response = path.getValue().has("get") ? get(path.getKey()) : post(path.getKey(), "{}");
+            assertThat(response.statusCode())
+                    .as(path.getKey())
+                    .isEqualTo(path.getValue().has("get") ? 200 : 400);
+        }
     }
 
     private JsonNode answer(String path, String body) throws IOException, InterruptedException {
@@ -223,19 +248,15 @@ class ServingTest {
     @Test
     void whoHasNoKeyAndForeignPagesStayOutside() throws Exception {
         URI models = URI.create(serving.url() + "/v1/models");
-        HttpResponse<String> none =
-                client.send(HttpRequest.newBuilder(models).build(), HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> none = send(HttpRequest.newBuilder(models).build());
         assertThat(none.statusCode()).isEqualTo(401);
         assertThat(none.body()).contains("invalid_api_key");
-        HttpResponse<String> wrong = client.send(
-                HttpRequest.newBuilder(models)
-                        .header("Authorization", "Bearer " + KEY + "x")
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> wrong = send(HttpRequest.newBuilder(models)
+                .header("Authorization", "Bearer " + KEY + "x")
+                .build());
         assertThat(wrong.statusCode()).isEqualTo(401);
-        HttpResponse<String> foreign = client.send(
-                request("/v1/models").header("Origin", "https://pages.example").build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> foreign = send(
+                request("/v1/models").header("Origin", "https://pages.example").build());
         assertThat(foreign.statusCode()).isEqualTo(403);
         assertThat(get("/v1/models").statusCode()).isEqualTo(200);
         assertThatThrownBy(() -> Serving.start(new Serving.Options(
