@@ -12,6 +12,7 @@ import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
 
 /**
  * Reads chosen buckets of a published checkpoint. What does not match its checksum is never handed on silently. Not
@@ -49,12 +50,31 @@ public final class BucketGroupReader implements Closeable {
         int start = out.position();
         int bytes = Math.toIntExact(entry.partBytes());
         readRange(entry, part, 0, out.slice(start, bytes));
-        Digest128 found = Digest128.of(out.slice(start, bytes));
-        if (!found.equals(entry.checksum(part))) {
-            throw new FormatException(name(entry.file()) + ": tensor " + part.tensorName(bucket) + " has checksum "
-                    + found + ", the manifest says " + entry.checksum(part) + ": damaged; use another checkpoint");
-        }
+        requireChecksum(entry, part, Digest128.of(out.slice(start, bytes)));
         out.position(start + bytes);
+    }
+
+    /**
+     * Checks one part of a bucket in pieces, without holding all of it.
+     *
+     * @throws FormatException where its checksum does not match
+     */
+    public void check(BucketEntry entry, StatePart part, ByteBuffer scratch) throws IOException {
+        DigestStream digest = new DigestStream();
+        for (long first = 0; first < entry.partBytes(); first += scratch.capacity()) {
+            scratch.clear().limit((int) Math.min(scratch.capacity(), entry.partBytes() - first));
+            readRange(entry, part, first, scratch);
+            digest.put(scratch.flip());
+        }
+        requireChecksum(entry, part, digest.digest());
+    }
+
+    private void requireChecksum(BucketEntry entry, StatePart part, Digest128 found) {
+        if (!found.equals(entry.checksum(part))) {
+            throw new FormatException(name(entry.file()) + ": tensor "
+                    + part.tensorName(entry.bucket().ordinal()) + " has checksum " + found + ", the manifest says "
+                    + entry.checksum(part) + ": damaged; use another checkpoint");
+        }
     }
 
     /**

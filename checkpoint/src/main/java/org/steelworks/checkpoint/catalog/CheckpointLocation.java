@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -21,7 +22,7 @@ public final class CheckpointLocation {
     /**
      * A checkpoint that was found.
      *
-     * @param checkpoint verified in full
+     * @param checkpoint which passed the check; {@link #find} verifies it in full
      * @param passedOver sentences on newer ones that cannot be used
      */
     public record Found(CheckpointFolder checkpoint, List<String> passedOver) {
@@ -114,6 +115,15 @@ public final class CheckpointLocation {
             checkpoint.verify();
             return new Found(checkpoint, List.of());
         }
+        return newest(path, CheckpointCatalog::fault);
+    }
+
+    /**
+     * The newest checkpoint in a run's folder or a folder of checkpoints, as in {@link #find}, with the caller's own check.
+     *
+     * @param check returns what is wrong with a complete checkpoint, or null
+     */
+    public static Found newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
         List<CheckpointCatalog.Listing> listings = catalog(path).list();
         Chapter present = Files.isDirectory(path.resolve(FOLDER))
                 ? StepLedgerReader.chapter(new DirectoryStore(path), "")
@@ -121,7 +131,7 @@ public final class CheckpointLocation {
         List<String> passedOver = new ArrayList<>();
         for (int i = listings.size() - 1; i >= 0; i--) {
             CheckpointCatalog.Listing listing = listings.get(i);
-            String fault = listing.complete() ? CheckpointCatalog.fault(listing.checkpoint()) : listing.fault();
+            String fault = listing.complete() ? check.apply(listing.checkpoint()) : listing.fault();
             if (fault == null
                     && CheckpointPublisher.superseded(
                             listing.checkpoint().manifest().facts(), present)) {

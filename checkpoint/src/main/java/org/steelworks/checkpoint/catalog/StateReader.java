@@ -3,6 +3,7 @@ package org.steelworks.checkpoint.catalog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,18 +13,55 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.StatePart;
 
 /**
- * Reads any range of any parameter of a checkpoint, whatever its buckets are. Does not check checksums: verify the
- * checkpoint first. Not thread-safe.
+ * Reads any range of any parameter of a checkpoint, whatever its buckets are. Verify the checkpoint first, or use
+ * {@link #checking}. Not thread-safe.
  */
 public final class StateReader implements Closeable {
+    private static final int SCRATCH_BYTES = 256 << 10;
+
     private final Manifest manifest;
     private final BucketGroupReader reader;
     private final Map<Integer, List<BucketEntry>> byVector = new HashMap<>();
 
+    private final BitSet checked = new BitSet();
+    /** Null where checksums are not checked. */
+    private final ByteBuffer scratch;
+
     /** A reader of one checkpoint. */
     public StateReader(CheckpointFolder checkpoint) {
+        this(checkpoint, null);
+    }
+
+    private StateReader(CheckpointFolder checkpoint, ByteBuffer scratch) {
         this.manifest = checkpoint.manifest();
         this.reader = checkpoint.reader();
+        this.scratch = scratch;
+    }
+
+    /**
+     * A reader that checks each part of a bucket before it first reads from it. It opens all files now, so it can still
+     * read them after the run has deleted the checkpoint.
+     */
+    public static StateReader checking(CheckpointFolder checkpoint) throws IOException {
+        StateReader state = new StateReader(checkpoint, ByteBuffer.allocateDirect(SCRATCH_BYTES));
+        try {
+            for (String file : state.manifest.files().keySet()) {
+                state.reader.input(file);
+            }
+            return state;
+        } catch (IOException e) {
+            try (state) {
+                throw e;
+            }
+        }
+    }
+
+    private void check(BucketEntry entry, StatePart part) throws IOException {
+        int index = entry.bucket().ordinal() * StatePart.values().length + part.ordinal();
+        if (scratch != null && !checked.get(index)) {
+            reader.check(entry, part, scratch);
+            checked.set(index);
+        }
     }
 
     /**
@@ -52,6 +90,7 @@ public final class StateReader implements Closeable {
             long inBucket = at - entry.bucket().offset();
             int count = (int) Math.min(entry.bucket().length() - inBucket, (end - out.position()) / Float.BYTES);
             out.limit(out.position() + count * Float.BYTES);
+            check(entry, part);
             reader.readRange(entry, part, inBucket * Float.BYTES, out);
             out.limit(end);
             at += count;

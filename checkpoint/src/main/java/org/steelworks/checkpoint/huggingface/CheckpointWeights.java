@@ -10,15 +10,24 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.core.model.Parameter;
 
-/** The weights of a checkpoint. Verify the checkpoint first. */
+/** The weights of a checkpoint. */
 public final class CheckpointWeights implements WeightSource, Closeable {
     private final CheckpointFolder checkpoint;
     private final StateReader reader;
 
-    /** The weights of one checkpoint. */
+    /** The weights of a checkpoint that was verified. */
     public CheckpointWeights(CheckpointFolder checkpoint) {
+        this(checkpoint, new StateReader(checkpoint));
+    }
+
+    private CheckpointWeights(CheckpointFolder checkpoint, StateReader reader) {
         this.checkpoint = checkpoint;
-        this.reader = new StateReader(checkpoint);
+        this.reader = reader;
+    }
+
+    /** Weights that are verified as they are read; see {@link StateReader#checking}. */
+    public static CheckpointWeights checking(CheckpointFolder checkpoint) throws IOException {
+        return new CheckpointWeights(checkpoint, StateReader.checking(checkpoint));
     }
 
     @Override

@@ -21,7 +21,6 @@ import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.checkpoint.store.SafetensorsWriter;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.Parameter;
@@ -115,7 +114,7 @@ public final class ModelExport {
         store.delete(temporary);
         store.makeFolder(temporary);
         try {
-            List<String> files = write(spec, table, weights, store, temporary);
+            List<String> files = write(files(spec, weights), store, temporary);
             compare(spec, weights, folder.resolveSibling(temporary));
             new AtomicPublish(store).folder("", temporary, name);
             return new Report(
@@ -133,8 +132,8 @@ public final class ModelExport {
         }
     }
 
-    private List<String> write(ModelSpec spec, ParameterTable table, WeightSource weights, Store store, String folder)
-            throws IOException {
+    /** The files of the export, weights first. Weights are read from the source only when a file is read. */
+    public List<ExportFile> files(ModelSpec spec, WeightSource weights) throws IOException {
         Map<String, byte[]> small = new LinkedHashMap<>();
         small.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
         small.put(
@@ -152,19 +151,34 @@ public final class ModelExport {
             small.put("LICENSE", resource("LICENSE"));
         }
 
+        ParameterTable table = ParameterTable.of(spec);
         ShardPlan plan = plan(table);
-        List<String> files = new ArrayList<>(writeShards(plan, table, weights, store, folder));
+        List<ExportFile> files = new ArrayList<>();
+        for (int shard = 0; shard < plan.shards().size(); shard++) {
+            SafetensorsHeader header = SafetensorsHeader.sorted(plan.shards().get(shard));
+            files.add(
+                    new ExportFile(plan.fileName(shard), header.fileBytes(), new ShardContent(header, table, weights)));
+        }
         if (plan.shards().size() > 1) {
             small.put(ShardPlan.INDEX, json(index(plan)));
         }
-        for (Map.Entry<String, byte[]> file : small.entrySet()) {
-            try (Store.Output out = store.create(AtomicPublish.join(folder, file.getKey()))) {
-                out.write(ByteBuffer.wrap(file.getValue()));
+        small.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
+        return files;
+    }
+
+    private static List<String> write(List<ExportFile> files, Store store, String folder) throws IOException {
+        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_ELEMENTS * Float.BYTES);
+        for (ExportFile file : files) {
+            try (Store.Output out = store.create(AtomicPublish.join(folder, file.name()))) {
+                while (out.size() < file.size()) {
+                    piece.clear().limit((int) Math.min(piece.capacity(), file.size() - out.size()));
+                    file.content().read(out.size(), piece);
+                    out.write(piece.flip());
+                }
                 out.sync();
             }
-            files.add(file.getKey());
         }
-        return files;
+        return files.stream().map(ExportFile::name).toList();
     }
 
     private ShardPlan plan(ParameterTable table) {
@@ -174,24 +188,6 @@ public final class ModelExport {
             tensors.add(new SafetensorsHeader.Declared(parameter.name(), type, parameter.shape()));
         }
         return ShardPlan.of(tensors, settings.shardBytes());
-    }
-
-    private List<String> writeShards(
-            ShardPlan plan, ParameterTable table, WeightSource weights, Store store, String folder) throws IOException {
-        List<String> files = new ArrayList<>();
-        Pieces pieces = new Pieces(ElementType.of(settings.dtype()));
-        for (int shard = 0; shard < plan.shards().size(); shard++) {
-            String file = plan.fileName(shard);
-            SafetensorsHeader header = SafetensorsHeader.sorted(plan.shards().get(shard));
-            try (SafetensorsWriter writer = SafetensorsWriter.create(store, AtomicPublish.join(folder, file), header)) {
-                for (SafetensorsHeader.Entry tensor : header.entries()) {
-                    pieces.forEach(table.find(tensor.name()), weights, (first, bytes) -> writer.write(bytes));
-                }
-                writer.finish();
-            }
-            files.add(file);
-        }
-        return files;
     }
 
     /** Reads the folder as an import would and compares every stored byte with the source. */

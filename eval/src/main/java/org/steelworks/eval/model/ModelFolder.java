@@ -78,6 +78,16 @@ public final class ModelFolder implements Closeable {
                     nameOf(folder, path.toString()), origin, null, model.spec(), model, List.of(folder), List.of());
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
+        return of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
+    }
+
+    /** A checkpoint whose weights are verified as they are read. It stays readable if its run deletes it. */
+    public static ModelFolder checking(CheckpointLocation.Found found) throws IOException {
+        return of(found, CheckpointWeights.checking(found.checkpoint()), List.of());
+    }
+
+    private static ModelFolder of(
+            CheckpointLocation.Found found, CheckpointWeights weights, List<Path> tokenizerPlaces) {
         CheckpointFolder checkpoint = found.checkpoint();
         CheckpointFacts facts = checkpoint.manifest().facts();
         return new ModelFolder(
@@ -85,8 +95,8 @@ public final class ModelFolder implements Closeable {
                 "step " + facts.step() + " of recipe " + facts.recipeDigest(),
                 facts.tokenizerDigest(),
                 facts.model(),
-                new CheckpointWeights(checkpoint),
-                placesAround(folder),
+                weights,
+                tokenizerPlaces,
                 found.passedOver());
     }
 

@@ -45,14 +45,23 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
             return ChatTemplateText.in(tokenizer).map(template -> new TrainedPrompt(template, generation));
         }
         Optional<Path> tokenizer = model.tokenizer().or(() -> Optional.ofNullable(given));
-        return tokenizer.isEmpty() ? Optional.empty() : ofRun(tokenizer.get().toAbsolutePath());
+        return tokenizer.isEmpty() ? Optional.empty() : ofRun(tokenizer.get().toAbsolutePath(), true);
+    }
+
+    /**
+     * That of a run, read from the run's folder only. A run without {@code prompt.json} has no generation settings there.
+     *
+     * @param tokenizer the run's copy
+     */
+    public static Optional<TrainedPrompt> insideRun(Path tokenizer) throws IOException {
+        return ofRun(tokenizer, false);
     }
 
     /** @param tokenizer a run's copy, if there is a run around it */
-    private static Optional<TrainedPrompt> ofRun(Path tokenizer) throws IOException {
+    private static Optional<TrainedPrompt> ofRun(Path tokenizer, boolean readStart) throws IOException {
         Path file = tokenizer.resolveSibling(EXAMPLES).resolve(FILE);
         if (!Files.isRegularFile(file)) {
-            return ofEarlierRun(tokenizer);
+            return ofEarlierRun(tokenizer, readStart);
         }
         try {
             return Optional.of(JSON.readValue(Files.readAllBytes(file), TrainedPrompt.class));
@@ -65,7 +74,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
     }
 
     /** Runs of earlier versions have no such file: their recipe names the template, and their rows name the starting model. */
-    private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer) throws IOException {
+    private static Optional<TrainedPrompt> ofEarlierRun(Path tokenizer, boolean readStart) throws IOException {
         Path recipe = tokenizer.resolveSibling(RECIPE);
         Path rows = tokenizer.resolveSibling(EXAMPLES).resolve("rows.json");
         if (!Files.isRegularFile(recipe) || !Files.isRegularFile(rows)) {
@@ -79,7 +88,7 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
             return Optional.empty();
         }
         Path start = Path.of(JSON.readTree(rows.toFile()).path("start").asText());
-        ObjectNode generation = Files.isDirectory(start) ? ModelUsage.generationOf(start) : null;
+        ObjectNode generation = readStart && Files.isDirectory(start) ? ModelUsage.generationOf(start) : null;
         return TemplateRule.trained(name, null, ChatTemplateText.in(tokenizer))
                 .map(template -> new TrainedPrompt(template, generation));
     }

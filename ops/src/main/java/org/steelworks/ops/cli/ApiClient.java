@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -27,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.steelworks.core.job.JobAnswer;
@@ -199,11 +202,57 @@ final class ApiClient {
             return json(sendHere(request(path).method(method, body.publisher()), body::taken));
         } catch (CommandFailure failure) {
             if (failure.getCause() instanceof IOException || failure.getCause() instanceof TimeoutException) {
-                addresses.add(cluster);
-                cluster = addresses.remove();
+                nextNode();
             }
             throw failure;
         }
+    }
+
+    /**
+     * Starts the download of a job. Each read of the body waits at most a minute; the whole body may take any time. If the
+     * control node does not answer, the call fails and the next call asks the next node.
+     *
+     * @return a connection with the status 200, 202 or 412
+     */
+    HttpURLConnection download(String id, String query) {
+        try {
+            // unlike HttpClient, this class has a timeout for reads
+            HttpURLConnection connection = (HttpURLConnection)
+                    URI.create(cluster + path(id, "/download?" + query)).toURL().openConnection();
+            if (connection instanceof HttpsURLConnection secure) {
+                secure.setSSLSocketFactory(http.sslContext().getSocketFactory());
+            }
+            connection.setConnectTimeout((int) CONNECT.toMillis());
+            connection.setReadTimeout((int) ANSWER.toMillis());
+            connection.setInstanceFollowRedirects(false);
+            connection.setRequestProperty("Accept", "*/*");
+            connection.setRequestProperty("Authorization", "Bearer " + token.token());
+            int status = connection.getResponseCode();
+            if (status == 200 || status == 202 || status == 412) {
+                return connection;
+            }
+            if (status >= 500) {
+                nextNode();
+            }
+            throw refused(status, problem(connection));
+        } catch (IOException e) {
+            CommandFailure failure = unreachable(why(e), e);
+            nextNode();
+            throw failure;
+        }
+    }
+
+    private static JsonNode problem(HttpURLConnection connection) {
+        try (InputStream body = connection.getErrorStream()) {
+            return body == null ? JSON.createObjectNode() : JSON.readTree(body);
+        } catch (IOException notOurs) {
+            return JSON.createObjectNode();
+        }
+    }
+
+    private void nextNode() {
+        addresses.add(cluster);
+        cluster = addresses.remove();
     }
 
     /** What a job's log has from a byte offset on, at most about a MiB. */
@@ -255,8 +304,7 @@ final class ApiClient {
                         .uri()
                         .toString()
                         .substring(cluster.toString().length());
-                addresses.add(cluster);
-                cluster = addresses.remove();
+                nextNode();
                 request.uri(URI.create(cluster + path));
             }
         }

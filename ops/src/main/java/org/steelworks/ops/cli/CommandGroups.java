@@ -40,6 +40,7 @@ final class CommandGroups {
                         "jobs",
                         "job",
                         "logs",
+                        "download",
                         "stop",
                         "resume",
                         "scale",

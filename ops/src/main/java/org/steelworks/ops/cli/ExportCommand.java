@@ -11,12 +11,10 @@ import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
-import org.steelworks.checkpoint.ledger.StepLedgerFile;
-import org.steelworks.checkpoint.ledger.StepLedgerReader;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.model.ModelFolder;
 import org.steelworks.eval.model.TrainedPrompt;
+import org.steelworks.ops.export.ExportDetails;
 import org.steelworks.ops.run.RunFolder;
 import org.steelworks.ops.run.RunTokenizer;
 import picocli.CommandLine.Command;
@@ -28,11 +26,6 @@ import picocli.CommandLine.Spec;
 /** {@code steel export}: a checkpoint as a Hugging Face folder. */
 @Command(name = "export", description = "Write a checkpoint as a Hugging Face folder.", mixinStandardHelpOptions = true)
 final class ExportCommand implements Callable<Integer> {
-    /** What transformers saves of every tokenizer. */
-    private static final List<String> SAVED = List.of("tokenizer.json", "tokenizer_config.json");
-    /** The same for a tokenizer in the older format. */
-    private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
-
     @Spec
     private CommandSpec spec;
 
@@ -72,9 +65,9 @@ final class ExportCommand implements Callable<Integer> {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path words = tokenizer(model);
             String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
-            ModelCard card = new ModelCard(title, origin(model), ModelScores.of(model, scoreFolders()));
+            ModelCard card = ExportDetails.card(title, model, checkpoint, scoreFolders());
             ModelExport.Settings settings =
-                    new ModelExport.Settings(dtype(), ModelExport.DEFAULT_SHARD_BYTES, words, card);
+                    new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
             ModelExport.Report report =
                     new ModelExport(settings, usage(model, words)).export(model.spec(), model.source(), out);
             spec.commandLine()
@@ -82,7 +75,8 @@ final class ExportCommand implements Callable<Integer> {
                     .println("wrote " + report.parameters() + " parameters in "
                             + report.files().size() + " files"
                             + (words == null
-                                    ? "; it has no tokenizer, as no folder with " + String.join(" and ", SAVED)
+                                    ? "; it has no tokenizer, as no folder with "
+                                            + String.join(" and ", ExportDetails.TOKENIZER_FILES)
                                             + " was found: give one with --tokenizer"
                                     : ""));
             spec.commandLine().getOut().println(report.folder());
@@ -98,21 +92,6 @@ final class ExportCommand implements Callable<Integer> {
         }
         Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
         return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
-    }
-
-    /** Where the weights come from, with what changed under them where their run has several chapters. */
-    private List<String> origin(ModelFolder model) throws IOException {
-        List<String> origin = new ArrayList<>(List.of(model.origin()));
-        if (Files.isRegularFile(checkpoint.resolve(StepLedgerFile.FILE))) {
-            try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(checkpoint), "")) {
-                ledger.chapters().stream()
-                        .skip(1)
-                        .map(chapter -> "chapter " + chapter.number() + " of its run began behind step "
-                                + chapter.step() + ": " + chapter.differs())
-                        .forEach(origin::add);
-            }
-        }
-        return origin;
     }
 
     private List<Path> scoreFolders() {
@@ -139,7 +118,7 @@ final class ExportCommand implements Callable<Integer> {
         }
         model.tokenizer().ifPresent(places::add);
         IOException misfit = null;
-        places.removeIf(place -> !holds(place, SAVED) && !holds(place, OLDER));
+        places.removeIf(place -> !ExportDetails.hasTokenizer(place));
         for (Path place : places) {
             try {
                 model.checkTokenizer(place);
@@ -154,17 +133,9 @@ final class ExportCommand implements Callable<Integer> {
         return null;
     }
 
-    private static boolean holds(Path folder, List<String> files) {
-        return files.stream().allMatch(file -> Files.isRegularFile(folder.resolve(file)));
-    }
-
-    private DType dtype() {
-        return switch (dtype) {
-            case "float32" -> DType.F32;
-            case "bfloat16" -> DType.BF16;
-            default ->
-                throw new CommandFailure(
-                        CommandFailure.USAGE, "--dtype " + dtype + ": a model is exported as float32 or bfloat16");
-        };
+    static DType dtype(String word) {
+        return ExportDetails.dtype(word)
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE, "--dtype " + word + ": a model is exported as float32 or bfloat16"));
     }
 }

@@ -43,6 +43,7 @@ final class Subcommands {
         classes.put("lab", LabCommand.class);
         classes.put("drill", DrillCommand.class);
         classes.put("submit", SubmitCommand.class);
+        classes.put("download", DownloadCommand.class);
         classes.put("status", StatusCommand.class);
         classes.put("jobs", JobsCommand.class);
         classes.put("job", JobCommand.class);

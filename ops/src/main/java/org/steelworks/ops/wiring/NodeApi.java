@@ -24,8 +24,10 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.ops.access.Access;
 import org.steelworks.ops.access.AccessSettings;
 import org.steelworks.ops.dashboard.Dashboard;
+import org.steelworks.ops.download.DownloadHost;
 import org.steelworks.ops.http.ApiRoutes;
 import org.steelworks.ops.http.AuditLog;
+import org.steelworks.ops.http.DownloadRoute;
 import org.steelworks.ops.http.Endpoint;
 import org.steelworks.ops.http.HttpServer;
 import org.steelworks.ops.http.HttpSettings;
@@ -112,10 +114,12 @@ final class NodeApi {
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
         system.getWhenTerminated().whenComplete((done, failure) -> audit.close());
         CompletionStage<List<HttpServer>> bound = CompletableFuture.completedFuture(List.of());
+        List<Endpoint> routes = new ArrayList<>(api);
+        routes.addAll(new DownloadRoute(system, scheduler, state, DownloadHost.singleton(system)).endpoints());
         for (HttpSettings http : servers) {
             Dashboard dashboard =
                     new Dashboard(system, state, curves, tokens, http.tls().isPresent());
-            bound = bound.thenCompose(before -> bind(system, http, api, dashboard, tokens, audit)
+            bound = bound.thenCompose(before -> bind(system, http, routes, dashboard, tokens, audit)
                     .thenApply(server ->
                             Stream.concat(before.stream(), Stream.of(server)).toList()));
         }

@@ -270,5 +270,14 @@ class ControlNodesSystemTest {
         for (TrainedRun run : runs.values()) {
             run.assertSameAs(new TrainedRun(calm), steps);
         }
+
+        Path exported = dir.resolve("exported");
+        steel("export", calm, "--out", exported);
+        for (String node : runs.keySet()) {
+            Path out = dir.resolve("from-" + node);
+            CliRun download = ask(node, "download", job, "--out", out);
+            assertThat(download.exitCode()).as(download.err()).isZero();
+            assertThat(out.resolve("model.safetensors")).hasSameBinaryContentAs(exported.resolve("model.safetensors"));
+        }
     }
 }

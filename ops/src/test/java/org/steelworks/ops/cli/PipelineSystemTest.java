@@ -109,12 +109,33 @@ class PipelineSystemTest {
             assertThat(state(job[0]))
                     .as(Files.readString(dir.resolve("up.log")))
                     .isEqualTo("succeeded");
+            assertDownloadHasEveryStage(job[0], stages);
         } finally {
             cluster.destroyForcibly().waitFor();
         }
         second.assertSameAs(new TrainedRun(dir.resolve("alone/2-dpo")), STEPS);
         assertThat(stages.resolve("3-eval/results")).isDirectory();
         assertThat(stages.resolve("events.jsonl")).content().contains("stage 3 of 3 (eval)", "all 3 stages are done");
+    }
+
+    private void assertDownloadHasEveryStage(String job, Path stages) throws IOException {
+        Path out = dir.resolve("downloaded");
+        CliRun download = steel("download", job, "--out", out);
+        assertThat(download.exitCode()).as(download.err()).isZero();
+        assertThat(out.resolve("3-eval")).isDirectoryRecursivelyContaining("glob:**/results_*.json");
+        for (String stage : List.of("1-sft", "2-dpo")) {
+            Path run = stages.resolve(stage);
+            Path exported = dir.resolve("exported-" + stage);
+            CliRun export = CliRun.of("export", run, "--out", exported, "--name", "downloaded", "--scores", run);
+            assertThat(export.exitCode()).as(export.err()).isZero();
+            String[] files = exported.toFile().list();
+            assertThat(out.resolve(stage).toFile().list())
+                    .containsExactlyInAnyOrder(files)
+                    .contains("chat_template.jinja");
+            for (String file : files) {
+                assertThat(out.resolve(stage).resolve(file)).hasSameBinaryContentAs(exported.resolve(file));
+            }
+        }
     }
 
     private Process up() throws IOException {

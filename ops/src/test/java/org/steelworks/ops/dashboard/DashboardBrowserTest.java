@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Dialog;
+import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions;
@@ -15,8 +16,11 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarFile;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,6 +37,7 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
+import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.http.RunningServer;
 import org.steelworks.ops.metrics.StepMetrics;
 import org.steelworks.ops.metrics.StepMetricsJson;
@@ -179,6 +184,20 @@ class DashboardBrowserTest {
                 failure,
                 now,
                 now - 400);
+    }
+
+    @Test
+    void shouldDownloadTheModelWithItsButton() throws IOException {
+        TinyModel.writeRun(run.dir(), 120);
+        signIn("/ui/runs/" + run.job());
+        Download download =
+                page.waitForDownload(() -> page.getByText("Download model").click());
+        Assertions.assertThat(download.suggestedFilename()).isEqualTo(run.job() + ".tar");
+        try (TarFile archive = new TarFile(download.path())) {
+            Assertions.assertThat(archive.getEntries())
+                    .extracting(TarArchiveEntry::getName)
+                    .contains(run.job() + "/model.safetensors", run.job() + "/config.json");
+        }
     }
 
     private void signIn(String path) {

@@ -59,6 +59,8 @@ class RoleTableTest {
             viewer    GET /api/v1/jobs/{id}/events
             viewer    GET /api/v1/jobs/{id}/changes/{change}
             submitter POST /api/v1/jobs
+            submitter GET /api/v1/jobs/{id}/download
+            submitter GET /ui/runs/{id}/download
             operator  DELETE /api/v1/jobs/{id}
             operator  POST /api/v1/jobs/{id}/stop
             operator  POST /api/v1/jobs/{id}/resume

@@ -44,6 +44,7 @@ import org.steelworks.core.testkit.TestModels;
 import org.steelworks.ops.access.Access;
 import org.steelworks.ops.access.AccessSettings;
 import org.steelworks.ops.dashboard.Dashboard;
+import org.steelworks.ops.download.DownloadHost;
 import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.StatusBoard;
@@ -137,6 +138,8 @@ public final class RunningServer implements AutoCloseable {
                 .endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, tokens, false);
         endpoints.addAll(dashboard.endpoints());
+        endpoints.addAll(
+                new DownloadRoute(kit.system(), scheduler, state, kit.spawn(DownloadHost.create())).endpoints());
         HttpSettings settings = HttpSettings.from(root);
         router = new Router(
                 endpoints,

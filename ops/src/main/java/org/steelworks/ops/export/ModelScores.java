@@ -1,9 +1,11 @@
-package org.steelworks.ops.cli;
+package org.steelworks.ops.export;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,9 +21,9 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.eval.model.ModelFolder;
-import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
  * Scores of a model's weights, out of the result files that {@code steel eval} wrote; of each task those of the newest file.
@@ -32,6 +34,7 @@ final class ModelScores {
     /** Results lie in OUT/MODEL: so deep below a folder beside OUT. */
     private static final int DEPTH = 3;
 
+    private static final int PIECE_ELEMENTS = 1 << 18;
     private static final int MOST_ENTRIES = 50_000;
     private static final String METRIC = ",none";
     private static final String ERROR = "_stderr";
@@ -64,10 +67,14 @@ final class ModelScores {
 
     /** As the evaluation names the weights. */
     private static String digest(ModelFolder model) throws IOException {
-        FlatVectors weights = model.weights();
         DigestStream stream = new DigestStream();
-        for (FlatVector vector : weights.table().vectors()) {
-            stream.put(weights.bytes(vector.ordinal()));
+        ByteBuffer buffer = ByteBuffer.allocate(PIECE_ELEMENTS * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        for (Parameter parameter : ParameterTable.of(model.spec()).parameters()) {
+            for (long first = 0; first < parameter.length(); first += PIECE_ELEMENTS) {
+                buffer.clear().limit((int) Math.min(PIECE_ELEMENTS, parameter.length() - first) * Float.BYTES);
+                model.source().read(parameter, first, buffer);
+                stream.put(buffer.flip());
+            }
         }
         return stream.digest().hex();
     }

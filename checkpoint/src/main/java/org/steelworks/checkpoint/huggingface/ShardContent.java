@@ -1,0 +1,61 @@
+package org.steelworks.checkpoint.huggingface;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Map;
+import java.util.TreeMap;
+import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.Narrowing;
+import org.steelworks.checkpoint.format.SafetensorsHeader;
+import org.steelworks.core.model.ParameterTable;
+
+/** Computes any range of an exported safetensors file from a model's weights. */
+final class ShardContent implements ExportFile.Content {
+    private final byte[] header;
+    private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();
+    private final ParameterTable table;
+    private final WeightSource weights;
+
+    ShardContent(SafetensorsHeader header, ParameterTable table, WeightSource weights) {
+        this.header = header.toBytes();
+        this.table = table;
+        this.weights = weights;
+        header.entries().forEach(tensor -> tensors.put(header.dataStart() + tensor.begin(), tensor));
+    }
+
+    @Override
+    public void read(long position, ByteBuffer out) throws IOException {
+        for (long at = position; out.hasRemaining(); ) {
+            Map.Entry<Long, SafetensorsHeader.Entry> tensor = tensors.floorEntry(at);
+            long end = tensor == null
+                    ? header.length
+                    : tensor.getKey() + tensor.getValue().bytes();
+            if (at >= end) {
+                throw new IllegalArgumentException("byte " + at + " is past the end of the file");
+            }
+            int count = (int) Math.min(out.remaining(), end - at);
+            ByteBuffer part = out.slice(out.position(), count).order(ByteOrder.LITTLE_ENDIAN);
+            if (tensor == null) {
+                part.put(header, (int) at, count);
+            } else {
+                read(tensor.getValue(), at - tensor.getKey(), part);
+            }
+            out.position(out.position() + count);
+            at += count;
+        }
+    }
+
+    private void read(SafetensorsHeader.Entry tensor, long offset, ByteBuffer out) throws IOException {
+        ElementType type = tensor.type();
+        long first = offset / type.bytes();
+        if (type == ElementType.F32) {
+            weights.read(table.find(tensor.name()), first, out);
+            return;
+        }
+        ByteBuffer wide = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN);
+        weights.read(table.find(tensor.name()), first, wide);
+        Narrowing.narrow(type, wide.flip(), out);
+    }
+}
