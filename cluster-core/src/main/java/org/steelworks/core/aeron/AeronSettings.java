@@ -24,6 +24,7 @@ import org.agrona.concurrent.IdleStrategy;
  * @param reopenLastNs longest such wait
  * @param queuedItems items waiting per peer
  * @param partialItems items partly received
+ * @param streamSessions senders that one UDP inbox accepts at once
  * @param forceUdp no shared memory between processes of one machine
  * @param keyFile with the secret of what goes between machines, or null
  * @param shareMemory processes of one machine may read one another's gradients in shared memory
@@ -46,6 +47,7 @@ public record AeronSettings(
         long reopenLastNs,
         int queuedItems,
         int partialItems,
+        int streamSessions,
         boolean forceUdp,
         Path keyFile,
         boolean shareMemory,
@@ -65,6 +67,9 @@ public record AeronSettings(
         }
         if (queuedItems < 1 || partialItems < 1) {
             throw new IllegalArgumentException("steel.aeron.queued-items and partial-items must be at least 1");
+        }
+        if (streamSessions < 1) {
+            throw new IllegalArgumentException("steel.aeron.stream-sessions must be at least 1");
         }
         if (idleParkNs < 1 || lingerNs < 0 || driverTimeoutMs < 1) {
             throw new IllegalArgumentException("times of steel.aeron must be positive");
@@ -104,6 +109,7 @@ public record AeronSettings(
                 aeron.getDuration("reopen-last").toNanos(),
                 aeron.getInt("queued-items"),
                 aeron.getInt("partial-items"),
+                aeron.getInt("stream-sessions"),
                 aeron.getBoolean("force-udp"),
                 aeron.getString("key-file").isEmpty() ? null : Path.of(aeron.getString("key-file")),
                 aeron.getBoolean("share-memory"),

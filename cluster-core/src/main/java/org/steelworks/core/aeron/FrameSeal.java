@@ -1,16 +1,14 @@
 package org.steelworks.core.aeron;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
@@ -22,7 +20,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 /**
  * Encrypts and authenticates frames that leave the machine, by AES-256-GCM and a secret that all machines of a cluster have.
  * Every sender has a key of its own, made of the secret and a random salt that goes with each frame; its nonce counts frames, so
- * none is used twice. A frame that is sent again by a stranger does no harm: equal keys of items mean equal bytes.
+ * none is used twice. It takes a new salt every 2^27 frames, about 190 GB at the default frame size, which keeps each key within
+ * the usual limit for GCM. A frame that is sent again by a stranger does no harm: equal keys of items mean equal bytes.
  *
  * <pre>frame, encrypted | 16 bytes tag | 16 bytes salt | 8 bytes number of the frame</pre>
  *
@@ -39,13 +38,14 @@ final class FrameSeal {
     private static final int WARM_FRAMES = 8000;
     private static final long WARM_AT_MOST_NS = 5_000_000_000L;
 
-    private static final int SHORTEST_SECRET = 32;
-    /** Senders whose keys are kept; strangers can make no more than this be computed again. */
+    static final long FRAMES_PER_KEY = 1L << 27;
+    /** Senders whose keys are kept. */
     private static final int KEPT_KEYS = 4096;
 
-    private final SecretKeySpec secret;
+    private final DataKeys source;
+    private final long framesPerKey;
+    private final SecureRandom random = new SecureRandom();
     private final byte[] salt = new byte[SALT];
-    private final SecretKeySpec own;
     private final Cipher cipher;
     private final Map<ByteBuffer, SecretKeySpec> keys = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
@@ -58,13 +58,16 @@ final class FrameSeal {
     private final byte[] nonce = new byte[NONCE];
     private byte[] in = new byte[1 << 12];
     private byte[] out = new byte[1 << 12];
+    private List<SecretKeySpec> secrets = List.of();
+    /** Null if the next frame needs a new salt. */
+    private SecretKeySpec own;
+
     private long count;
 
-    private FrameSeal(byte[] secret) {
+    FrameSeal(DataKeys source, long framesPerKey) {
+        this.source = source;
+        this.framesPerKey = framesPerKey;
         try {
-            this.secret = new SecretKeySpec(secret, "HmacSHA256");
-            new SecureRandom().nextBytes(salt);
-            this.own = key(salt);
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java has no AES-GCM", e);
@@ -76,18 +79,9 @@ final class FrameSeal {
         if (file == null) {
             return null;
         }
-        try {
-            String secret = Files.readString(file).strip();
-            if (secret.length() < SHORTEST_SECRET) {
-                throw new IllegalArgumentException("steel.aeron.key-file " + file + " has a secret of "
-                        + secret.length() + " characters, it needs " + SHORTEST_SECRET + ": steel cert makes one");
-            }
-            FrameSeal seal = new FrameSeal(secret.getBytes(StandardCharsets.UTF_8));
-            seal.warmUp();
-            return seal;
-        } catch (IOException e) {
-            throw new UncheckedIOException("steel.aeron.key-file " + file + " cannot be read", e);
-        }
+        FrameSeal seal = new FrameSeal(DataKeys.watch(file), FRAMES_PER_KEY);
+        seal.warmUp();
+        return seal;
     }
 
     /** Java's first frames take a hundred times as long as later ones: too long for peers that wait for a step. */
@@ -104,7 +98,18 @@ final class FrameSeal {
         }
     }
 
-    private SecretKeySpec key(byte[] of) throws GeneralSecurityException {
+    /** Forgets the derived keys when the secrets have changed. */
+    @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
+    private void followRotation() {
+        List<SecretKeySpec> now = source.current();
+        if (now != secrets) {
+            secrets = now;
+            keys.clear();
+            own = null;
+        }
+    }
+
+    private static SecretKeySpec key(SecretKeySpec secret, byte[] of) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(secret);
         return new SecretKeySpec(mac.doFinal(of), "AES");
@@ -114,8 +119,14 @@ final class FrameSeal {
     void seal(MutableDirectBuffer buffer, int offset, int length) {
         reserve(length + LENGTH);
         buffer.getBytes(offset, in, 0, length);
-        count++;
+        followRotation();
         try {
+            if (own == null || count == framesPerKey) {
+                random.nextBytes(salt);
+                own = key(secrets.get(0), salt);
+                count = 0;
+            }
+            count++;
             cipher.init(Cipher.ENCRYPT_MODE, own, nonce(count));
             int sealed = cipher.doFinal(in, 0, length, out, 0);
             buffer.putBytes(offset, out, 0, sealed);
@@ -135,22 +146,34 @@ final class FrameSeal {
         reserve(length);
         buffer.getBytes(offset, in, 0, length);
         long number = buffer.getLong(offset + sealed + SALT);
+        followRotation();
+        ByteBuffer sender = ByteBuffer.wrap(Arrays.copyOfRange(in, sealed, sealed + SALT));
         try {
-            cipher.init(Cipher.DECRYPT_MODE, keyOf(Arrays.copyOfRange(in, sealed, sealed + SALT)), nonce(number));
-            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, sealed, out, 0));
+            SecretKeySpec known = keys.get(sender);
+            if (known != null) {
+                return decrypted(known, number, sealed);
+            }
+            for (SecretKeySpec secret : secrets) {
+                SecretKeySpec key = key(secret, sender.array());
+                UnsafeBuffer frame = decrypted(key, number, sealed);
+                if (frame != null) {
+                    keys.put(sender, key);
+                    return frame;
+                }
+            }
+            return null;
         } catch (GeneralSecurityException e) {
             return null;
         }
     }
 
-    private SecretKeySpec keyOf(byte[] sender) throws GeneralSecurityException {
-        ByteBuffer name = ByteBuffer.wrap(sender);
-        SecretKeySpec key = keys.get(name);
-        if (key == null) {
-            key = key(sender);
-            keys.put(name, key);
+    private UnsafeBuffer decrypted(SecretKeySpec key, long number, int sealed) throws GeneralSecurityException {
+        cipher.init(Cipher.DECRYPT_MODE, key, nonce(number));
+        try {
+            return new UnsafeBuffer(out, 0, cipher.doFinal(in, 0, sealed, out, 0));
+        } catch (AEADBadTagException e) {
+            return null;
         }
-        return key;
     }
 
     private GCMParameterSpec nonce(long number) {

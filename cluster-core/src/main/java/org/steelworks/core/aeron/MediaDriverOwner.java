@@ -146,6 +146,7 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .clientLivenessTimeoutNs(settings.clientTimeoutNs())
                 .publicationUnblockTimeoutNs(unblockTimeoutNs(settings.clientTimeoutNs()))
                 .termBufferSparseFile(largestTerm >= SPARSE_FROM_BYTES)
+                .streamSessionLimit(settings.streamSessions())
                 .performStorageChecks(true)
                 .errorHandler(e -> LOG.warn("media driver in {}: {}", driverFolder, e.toString()));
     }

@@ -42,6 +42,7 @@ public final class ControlLink {
         Map<String, Object> values = new HashMap<>();
         values.put("pekko.remote.artery.transport", "tls-tcp");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", LinkTls.class.getName());
+        values.put("pekko.actor.serializers.pekko-cluster", JoinGate.class.getName());
         values.put(engine + "key-store", keyStore);
         values.put(engine + "key-store-password", password);
         values.put(engine + "key-password", password);

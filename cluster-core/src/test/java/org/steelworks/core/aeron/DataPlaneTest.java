@@ -281,6 +281,23 @@ class DataPlaneTest {
     }
 
     @Test
+    void shouldRefuseSendersBeyondTheSessionLimit() {
+        start("force-udp = on", "stream-sessions = 1");
+        Station sender = station("a", 1, LinkFaults.NONE);
+        Station receiver = station("b", 2, LinkFaults.NONE);
+        Station further = station("c", 3, LinkFaults.NONE);
+        Station.connect(sender, receiver);
+
+        further.plane().connect(receiver.name(), receiver.plane().endpoint());
+        await("the refusal", () -> driver.errors() > 0, sender, receiver, further);
+
+        assertThat(further.plane().connected(receiver.name())).isFalse();
+        receiver.expect(reduced(0), 10);
+        sender.send(receiver, reduced(0), bytes(10, 13));
+        await("the item", () -> receiver.has(reduced(0)), sender, receiver, further);
+    }
+
+    @Test
     @Faults(47)
     void shouldRefuseAndCountGarbage(Random random) throws Exception {
         start("force-udp = on");

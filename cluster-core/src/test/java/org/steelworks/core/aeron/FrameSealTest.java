@@ -2,10 +2,14 @@ package org.steelworks.core.aeron;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Random;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
@@ -18,7 +22,7 @@ class FrameSealTest {
     Path dir;
 
     private FrameSeal seal(String secret) throws IOException {
-        return FrameSeal.of(Files.writeString(dir.resolve("key"), secret));
+        return FrameSeal.of(Files.writeString(Files.createTempFile(dir, "key", ""), secret));
     }
 
     private static byte[] sealed(FrameSeal seal, byte[] frame) {
@@ -65,6 +69,44 @@ class FrameSealTest {
                     .isNull();
         }
         assertThat(opened(member, new byte[10])).isNull();
+    }
+
+    @Test
+    void shouldTakeANewSaltWhenAKeyHasSealedItsFrames() throws IOException {
+        Path key = Files.writeString(dir.resolve("key"), "a".repeat(32));
+        FrameSeal sender = new FrameSeal(DataKeys.watch(key), 3);
+        FrameSeal member = FrameSeal.of(key);
+        byte[] frame = {1, 2, 3};
+        Map<String, Integer> framesBySalt = new LinkedHashMap<>();
+
+        for (int i = 0; i < 7; i++) {
+            byte[] bytes = sealed(sender, frame);
+            assertThat(opened(member, bytes)).isEqualTo(frame);
+            framesBySalt.merge(HexFormat.of().formatHex(bytes, bytes.length - 24, bytes.length - 8), 1, Integer::sum);
+        }
+
+        assertThat(framesBySalt.values()).containsExactly(3, 3, 1);
+    }
+
+    @Test
+    void shouldFollowARotationOfItsKeyFile() throws IOException {
+        String before = "a".repeat(32);
+        String after = "b".repeat(32);
+        Path key = Files.writeString(dir.resolve("key"), before);
+        FrameSeal member = FrameSeal.of(key);
+        FrameSeal old = seal(before);
+        FrameSeal rotated = seal(after);
+        byte[] frame = {1, 2, 3};
+
+        Files.writeString(key, before + "\n" + after);
+        await().until(() -> opened(member, sealed(rotated, frame)) != null);
+        assertThat(opened(member, sealed(old, frame))).isEqualTo(frame);
+        assertThat(opened(old, sealed(member, frame))).isEqualTo(frame);
+
+        Files.writeString(key, after);
+        await().until(() -> opened(member, sealed(old, frame)) == null);
+        assertThat(opened(old, sealed(member, frame))).isNull();
+        assertThat(opened(rotated, sealed(member, frame))).isEqualTo(frame);
     }
 
     @Test

@@ -4,12 +4,18 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import org.steelworks.core.node.CertificateRule;
 import org.steelworks.ops.join.Authority;
+import org.steelworks.ops.join.EnrolmentRule;
 import org.steelworks.ops.join.HostRule;
+import org.steelworks.ops.join.Invitation;
 import org.steelworks.ops.join.JobStorage;
 import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.join.RegistryAdministration;
 import org.steelworks.ops.join.Renewal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +28,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel cert}: the files with which machines join a cluster. */
 @Command(
         name = "cert",
-        description = "Make the files with which machines join a cluster, one each.",
+        description = "Make the files with which machines join a cluster, and revoke them.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -36,15 +42,29 @@ import picocli.CommandLine.Spec;
             "",
             "  steel node --join gpu-2.join",
             "",
+            "One file for machines whose addresses are not known in advance:",
+            "",
+            "  steel cert invite --uses 8 --expires 12h",
+            "",
             "Three control nodes, any of which may be lost, with a database and a folder that all three see:",
             "",
             "  steel cert init --host 10.0.0.1,10.0.0.2,10.0.0.3 \\",
             "    --database postgresql://steel:SECRET@10.0.0.9/steel --jobs-dir /shared/steel"
         })
 final class CertCommand implements Runnable {
-    private static final String NAME = "[a-z0-9-]{1,64}";
-    /** Beside the authority: where the control nodes are that further machines join, one a line. */
-    private static final String CONTROL_FILE = "control";
+    private static final String NAME = EnrolmentRule.NAME;
+    private static final String CONTROL_FILE = Authority.CONTROL_FILE;
+    private static final int MOST_USES = 100_000;
+
+    /** Where the authority is. */
+    static final class Folder {
+        @Option(
+                names = "--dir",
+                paramLabel = "D",
+                defaultValue = "steel-certs",
+                description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+        private Path dir;
+    }
 
     /** Where a node listens. */
     static final class Ports {
@@ -67,7 +87,8 @@ final class CertCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command: init, node or renew");
+        throw new ParameterException(
+                spec.commandLine(), "Missing command: init, node, invite, renew, revoke or rotate");
     }
 
     /** What several control nodes share. */
@@ -220,10 +241,7 @@ final class CertCommand implements Runnable {
             throws IOException {
         requireName(name);
         requireHost(host);
-        if (!List.of("gpu", "data").containsAll(roles)) {
-            throw new CommandFailure(
-                    CommandFailure.USAGE, "--roles is " + String.join(",", roles) + ": give gpu, data, or both");
-        }
+        requireWorkerRoles(roles);
         if (Files.exists(dir.resolve(name + JoinBundle.ENDING))) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
@@ -244,23 +262,141 @@ final class CertCommand implements Runnable {
             description =
                     "Renew the certificates of the authority and of every join file in its folder. Old and new files work together.",
             mixinStandardHelpOptions = true)
-    int renew(
-            @Option(
-                            names = "--dir",
-                            paramLabel = "D",
-                            defaultValue = "steel-certs",
-                            description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
-                    Path dir)
-            throws IOException {
+    int renew(@Mixin Folder folder) throws IOException {
         PrintWriter out = spec.commandLine().getOut();
-        Renewal.renew(dir).forEach(out::println);
+        Renewal.renew(folder.dir).forEach(out::println);
         out.flush();
-        if (!SteelMain.quiet(spec)) {
-            PrintWriter err = spec.commandLine().getErr();
-            err.println("Copy each file to its machine and restart the node there, in any order.");
-            err.flush();
+        say("Copy each file to its machine and restart the node there, in any order.");
+        return 0;
+    }
+
+    @Command(
+            name = "invite",
+            description = "Make one file with which several worker machines enrol, each with a certificate of its own.",
+            mixinStandardHelpOptions = true)
+    int invite(
+            @Option(
+                            names = "--uses",
+                            paramLabel = "N",
+                            defaultValue = "1",
+                            description = "How many machines may enrol (default: ${DEFAULT-VALUE}).")
+                    int uses,
+            @Option(
+                            names = "--expires",
+                            paramLabel = "TIME",
+                            defaultValue = "12h",
+                            converter = TimeSpan.Converter.class,
+                            description =
+                                    "For how long they may enrol: 30d, 12h, 45m or 90s (default: ${DEFAULT-VALUE})."
+                                            + " Machines that have enrolled stay.")
+                    TimeSpan expires,
+            @Option(
+                            names = "--roles",
+                            paramLabel = "R",
+                            split = ",",
+                            defaultValue = "gpu",
+                            description = "gpu, data, or both, as for steel cert node (default: ${DEFAULT-VALUE}).")
+                    List<String> roles,
+            @Option(
+                            names = "--out",
+                            paramLabel = "F",
+                            description = "File to write (default: ID.invite in the folder of the authority).")
+                    Path out,
+            @Mixin Folder folder)
+            throws IOException {
+        UpCommand.check("--uses", uses, 1, MOST_USES);
+        requireWorkerRoles(roles);
+        if (expires.seconds() == 0) {
+            throw new CommandFailure(CommandFailure.USAGE, "--expires is " + expires + ": give a time such as 12h");
+        }
+        if (out != null && Files.exists(out) && Invitation.read(out).isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--out " + out + " exists and is not an invitation: name another file");
+        }
+        Invitation invitation = Invitation.issue(folder.dir, uses, Duration.ofSeconds(expires.seconds()), roles);
+        Invitation.Terms terms = invitation.terms();
+        Path file = out == null ? folder.dir.resolve(terms.id() + Invitation.ENDING) : out;
+        invitation.write(file);
+        spec.commandLine().getOut().println(file);
+        spec.commandLine().getOut().flush();
+        say("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
+                + terms.expires() + ". Copy it as you copy keys.");
+        say("On each machine: steel node --join " + file.getFileName());
+        return 0;
+    }
+
+    @Command(
+            name = "revoke",
+            description =
+                    "Remove a machine from the running cluster and refuse its certificate, or revoke an invitation.",
+            mixinStandardHelpOptions = true)
+    int revoke(
+            @Parameters(paramLabel = "NAME", arity = "0..1", description = "Name of the machine.") String name,
+            @Option(
+                            names = "--invitation",
+                            paramLabel = "ID|FILE",
+                            description = "Revoke this invitation. Machines that have enrolled with it stay.")
+                    String invitation,
+            @Option(names = "--force", description = "Revoke NAME even if the cluster has never seen it.")
+                    boolean force,
+            @Mixin Folder folder)
+            throws IOException, InterruptedException {
+        if ((name == null) == (invitation == null)) {
+            throw new CommandFailure(CommandFailure.USAGE, "give either the NAME of a machine or --invitation");
+        }
+        if (invitation != null) {
+            String id = invitationId(invitation);
+            new RegistryAdministration(folder.dir).revokeInvitation(id);
+            say("Invitation " + id + " is revoked. Machines that have enrolled with it stay.");
+            return 0;
+        }
+        requireName(name);
+        RegistryAdministration.Revoked revoked = new RegistryAdministration(folder.dir).revoke(name, force);
+        say(name + " is revoked. It still knows the data key: run steel cert rotate.");
+        if (!revoked.invitation().isEmpty()) {
+            say("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation() + ".");
+        }
+        if (!revoked.unconfirmed().isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    name + " is revoked, but " + String.join(", ", revoked.unconfirmed()) + " did not fetch the"
+                            + " revocation and may still accept it: open the control nodes' registry port to these nodes");
         }
         return 0;
+    }
+
+    private static String invitationId(String given) throws IOException {
+        Optional<Invitation> file = Invitation.read(Path.of(given));
+        if (file.isEmpty() && !given.matches(Invitation.ID)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--invitation " + given + " is neither an invitation's file nor its id");
+        }
+        return file.isPresent() ? file.get().terms().id() : given;
+    }
+
+    @Command(
+            name = "rotate",
+            description =
+                    "Replace the key that encrypts data between the machines of the running cluster. Jobs keep running.",
+            mixinStandardHelpOptions = true)
+    int rotate(@Mixin Folder folder) throws IOException, InterruptedException {
+        new RegistryAdministration(folder.dir).rotate(this::say);
+        say("No member accepts the old data key. Nodes that are stopped fetch the new one when they start.");
+        return 0;
+    }
+
+    private void say(String text) {
+        if (!SteelMain.quiet(spec)) {
+            spec.commandLine().getErr().println(text);
+            spec.commandLine().getErr().flush();
+        }
+    }
+
+    private static void requireWorkerRoles(List<String> roles) {
+        if (!CertificateRule.WORKER_ROLES.containsAll(roles)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--roles is " + String.join(",", roles) + ": give gpu, data, or both");
+        }
     }
 
     /** @param here whether it is for the machine that has the authority, as far as that can be told */
@@ -278,14 +414,14 @@ final class CertCommand implements Runnable {
         }
     }
 
-    private static void requireName(String name) {
+    static void requireName(String name) {
         if (!name.matches(NAME)) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "'" + name + "' is no name of a machine: it must match " + NAME);
         }
     }
 
-    private static void requireHost(String host) {
+    static void requireHost(String host) {
         String refusal = HostRule.refusal(host);
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "--host " + refusal);

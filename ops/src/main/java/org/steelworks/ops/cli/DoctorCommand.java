@@ -10,12 +10,16 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.ops.doctor.Finding;
 import org.steelworks.ops.doctor.JoinCheck;
+import org.steelworks.ops.join.Applicant;
+import org.steelworks.ops.join.Invitation;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.LocalSettings;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -42,7 +46,7 @@ final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--join",
             paramLabel = "BUNDLE",
-            description = "The machine's file of steel cert: check whether it can join with it, too.")
+            description = "The machine's join file, or an invitation: check whether it can join with it, too.")
     private Path bundle;
 
     @Option(
@@ -60,6 +64,15 @@ final class DoctorCommand implements Callable<Integer> {
             description = "With --join: local address that the node will listen at.")
     private String bind;
 
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "With an invitation: folder of the node, which may hold its enrolment (default: steel-NAME).")
+    private Path dir;
+
+    @Mixin
+    private InvitationOptions invited;
+
     @Override
     public Integer call() throws IOException {
         if (bundle == null && workers != null) {
@@ -74,7 +87,14 @@ final class DoctorCommand implements Callable<Integer> {
         if (workers != null) {
             UpCommand.check("--workers", workers, 0, 1022);
         }
-        List<Finding> findings = bundle == null ? MachineCheck.all() : joining(JoinBundle.read(bundle));
+        Optional<Invitation> invitation = bundle == null ? Optional.empty() : Invitation.read(bundle);
+        List<Finding> findings;
+        if (invitation.isPresent()) {
+            findings = enrolling(invitation.get());
+        } else {
+            invited.requireNone();
+            findings = bundle == null ? MachineCheck.all() : joining(JoinBundle.read(bundle));
+        }
         PrintWriter out = spec.commandLine().getOut();
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         for (Finding finding : findings) {
@@ -93,6 +113,15 @@ final class DoctorCommand implements Callable<Integer> {
         }
         boolean missing = findings.stream().anyMatch(finding -> finding.state() == Finding.State.MISSING);
         return missing ? CommandFailure.FAILED : 0;
+    }
+
+    private List<Finding> enrolling(Invitation invitation) throws IOException {
+        LocalSettings local = NodeCommand.localSettings(configFile, bind);
+        Applicant applicant = invited.applicant(dir, local.bind());
+        int slots = invitation.terms().roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
+        List<Finding> findings = new ArrayList<>(MachineCheck.worker());
+        findings.addAll(JoinCheck.of(invitation, applicant, slots, local, Clock.systemUTC()));
+        return findings;
     }
 
     private List<Finding> joining(JoinBundle file) throws IOException {

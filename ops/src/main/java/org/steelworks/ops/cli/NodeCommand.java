@@ -2,25 +2,32 @@ package org.steelworks.ops.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.steelworks.ops.hosts.Readiness;
 import org.steelworks.ops.hosts.ReadinessSocket;
 import org.steelworks.ops.join.BindAddress;
+import org.steelworks.ops.join.Enrolment;
+import org.steelworks.ops.join.Invitation;
 import org.steelworks.ops.join.JoinBundle;
 import org.steelworks.ops.join.LocalSettings;
+import org.steelworks.ops.join.RegistryService;
 import org.steelworks.ops.process.CudaDevices;
 import org.steelworks.ops.wiring.EndSignals;
 import org.steelworks.ops.wiring.JoinedNode;
 import org.steelworks.ops.wiring.LocalNode;
 import org.steelworks.ops.wiring.NodeFile;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -52,7 +59,10 @@ final class NodeCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--join", paramLabel = "BUNDLE", description = "The machine's file of steel cert.")
+    @Option(
+            names = "--join",
+            paramLabel = "BUNDLE",
+            description = "The machine's join file, or an invitation, from steel cert.")
     private Path joinFile;
 
     @Option(
@@ -94,6 +104,9 @@ final class NodeCommand implements Callable<Integer> {
                             + " (default: standard error).")
     private Path logFile;
 
+    @Mixin
+    private InvitationOptions invited;
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         if (joinFile == null && configFile == null) {
@@ -110,7 +123,15 @@ final class NodeCommand implements Callable<Integer> {
                     CommandFailure.USAGE, "--bind goes with --join; with --config F alone, set steel.node.bind in F");
         }
         LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
-        Path file = joinFile == null ? existing(configFile) : unpacked(JoinBundle.read(joinFile), local);
+        Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
+        JoinBundle bundle;
+        if (invitation.isPresent()) {
+            bundle = enrolled(invitation.get(), local);
+        } else {
+            invited.requireNone();
+            bundle = joinFile == null ? null : JoinBundle.read(joinFile);
+        }
+        Path file = bundle == null ? existing(configFile) : unpacked(bundle, local);
         NodeFile settings;
         try {
             settings = NodeFile.read(file, local);
@@ -121,7 +142,49 @@ final class NodeCommand implements Callable<Integer> {
             NodeLog.linesInto(logFile);
         }
         CompletableFuture<Integer> end = EndSignals.first();
-        return settings.isControl() ? control(file, settings, end) : data(settings, end);
+        if (bundle == null) {
+            return settings.isControl() ? control(file, settings, end, node -> {}) : data(settings, end);
+        }
+        try (RegistryService registry = registry(bundle, file, settings)) {
+            registry.revoked().thenAccept(reason -> {
+                spec.commandLine().getErr().println("This node stops: " + reason);
+                spec.commandLine().getErr().flush();
+                end.complete(CommandFailure.FAILED);
+            });
+            return settings.isControl()
+                    ? control(file, settings, end, node -> registry.serve(local.bind(), node::system))
+                    : data(settings, end);
+        }
+    }
+
+    private RegistryService registry(JoinBundle bundle, Path file, NodeFile settings) {
+        try {
+            return RegistryService.start(bundle, file.getParent(), settings.database());
+        } catch (IOException e) {
+            throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + e.getMessage(), e);
+        }
+    }
+
+    private JoinBundle enrolled(Invitation invitation, LocalSettings local) {
+        if (https) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--https is for control nodes, and an invitation grants worker roles only");
+        }
+        if (workers != null) {
+            UpCommand.check("--workers", workers, 0, 1022);
+        }
+        try {
+            Enrolment enrolment = new Enrolment(invitation, invited.applicant(dir, local.bind()));
+            boolean first = enrolment.existing().isEmpty();
+            JoinBundle bundle = enrolment.complete();
+            if (first && !SteelMain.quiet(spec)) {
+                spec.commandLine().getErr().println("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
+            }
+            return bundle;
+        } catch (IOException e) {
+            String why = e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
+            throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + why, e);
+        }
     }
 
     private static Path existing(Path file) {
@@ -173,10 +236,11 @@ final class NodeCommand implements Callable<Integer> {
         return asked != null ? asked : devices > 0 ? devices : UpCommand.unasked(1);
     }
 
-    private int control(Path file, NodeFile settings, CompletableFuture<Integer> end)
+    private int control(Path file, NodeFile settings, CompletableFuture<Integer> end, Consumer<LocalNode> started)
             throws IOException, InterruptedException, ExecutionException {
         try (LocalNode node = LocalNode.start(settings.options());
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
+            started.accept(node);
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.described());
             out.println("Cluster " + node.url());

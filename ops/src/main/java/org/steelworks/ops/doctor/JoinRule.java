@@ -19,7 +19,8 @@ final class JoinRule {
     /** A clock that is further behind than this shows: nobody copies a file to another machine faster. */
     private static final Duration SLIGHT = Duration.ofSeconds(5);
 
-    private static final String OTHER_PORTS = "steel cert node takes --port and --data-port";
+    private static final String OTHER_PORTS =
+            "steel cert node, or steel node with an invitation, takes --port and --data-port";
 
     private JoinRule() {}
 
@@ -43,6 +44,24 @@ final class JoinRule {
                 findings.add(tls(control, facts.now()));
             }
         }
+        findings.addAll(capacity(facts));
+        return findings;
+    }
+
+    /**
+     * For a machine that has not enrolled yet.
+     *
+     * @param invitation what the control node says about it
+     */
+    static List<Finding> findings(String host, Finding invitation, JoinFacts facts) {
+        List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.place()), invitation));
+        findings.addAll(ports(facts.ports()));
+        findings.addAll(capacity(facts));
+        return findings;
+    }
+
+    private static List<Finding> capacity(JoinFacts facts) {
+        List<Finding> findings = new ArrayList<>();
         findings.add(Finding.ok(
                 "protocol", WireProtocol.version() + "; steel version on the control node must say the same"));
         findings.add(mtu(facts.mtu(), facts.needs()));

@@ -1,43 +1,25 @@
 package org.steelworks.ops.join;
 
-import java.io.ByteArrayOutputStream;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
-import java.io.InputStream;
-import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
-import java.security.spec.ECGenParameterSpec;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.Base64;
-import java.util.Date;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x500.X500NameBuilder;
-import org.bouncycastle.asn1.x500.style.BCStyle;
-import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.KeyPurposeId;
-import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
-import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import java.util.List;
+import org.steelworks.core.node.MachineCertificate;
+import org.steelworks.ops.join.Certificates.Issuer;
 
 /** The private authority of a cluster: whoever has a certificate that it signed is a full member. */
 public final class Authority {
+    /** Beside the authority: where the control nodes are that further machines join, one a line. */
+    public static final String CONTROL_FILE = "control";
+
     /** Within a folder of an authority. */
     static final String KEY_FILE = "authority.p12";
 
@@ -47,16 +29,6 @@ public final class Authority {
     static final String CA = "authority";
 
     static final String NODE = "node";
-
-    static final String TYPE = "PKCS12";
-
-    private static final int PASSWORD_BYTES = 24;
-    private static final int SERIAL_BITS = 120;
-    private static final long DAYS = 3650;
-    /** So much before it is made a certificate is valid: clocks of other machines may be behind. */
-    static final Duration EARLIER = Duration.ofDays(1);
-
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final PrivateKey key;
     private final X509Certificate certificate;
@@ -76,7 +48,19 @@ public final class Authority {
      * @param password of both
      * @param dataKey secret of what goes between machines beside the control link
      */
-    record Identity(byte[] keyStore, byte[] trustStore, String password, String dataKey, Instant expires) {}
+    record Identity(byte[] keyStore, byte[] trustStore, String password, String dataKey, Instant expires) {
+        /** @param chain from the machine's certificate to the root */
+        static Identity of(PrivateKey key, String dataKey, X509Certificate... chain)
+                throws GeneralSecurityException, IOException {
+            String password = Certificates.secret();
+            return new Identity(
+                    Certificates.keyStore(NODE, key, password, chain),
+                    Certificates.bytes(Certificates.trusting(chain[chain.length - 1]), password),
+                    password,
+                    dataKey,
+                    chain[0].getNotAfter().toInstant());
+        }
+    }
 
     /** Makes an authority, and refuses where there is one: nodes of the old one could not speak with new ones. */
     public static Authority create(Path folder) throws IOException {
@@ -87,20 +71,18 @@ public final class Authority {
                             + " or name another folder with --dir");
         }
         try {
-            KeyPair pair = pair();
-            X500Name name = name("steelworks authority");
-            X509Certificate own = signed(name, pair.getPublic(), name, pair, null);
-            String password = password();
-            KeyStore store = empty();
-            store.setKeyEntry(CA, pair.getPrivate(), password.toCharArray(), new X509Certificate[] {own});
+            KeyPair pair = Certificates.pair();
+            X509Certificate own =
+                    Certificates.root(new Issuer(Certificates.name("steelworks authority", List.of()), pair));
+            String password = Certificates.secret();
             Secrets.makeFolder(folder);
-            Secrets.write(folder.resolve(PASSWORD_FILE), bytes(password));
-            String dataKey = password();
-            Secrets.write(folder.resolve(DATA_KEY_FILE), bytes(dataKey));
+            Secrets.write(folder.resolve(PASSWORD_FILE), password.getBytes(UTF_8));
+            String dataKey = Certificates.secret();
+            storeDataKey(folder, dataKey);
             // last: with it there is an authority
-            Secrets.write(file, bytes(store, password));
+            Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, own));
             return new Authority(pair.getPrivate(), own, dataKey);
-        } catch (GeneralSecurityException | OperatorCreationException e) {
+        } catch (GeneralSecurityException e) {
             throw new IOException("no key can be made: " + e.getMessage(), e);
         }
     }
@@ -112,18 +94,21 @@ public final class Authority {
                     folder + " has no authority: make one with steel cert init --host ADDRESS, or name its folder with"
                             + " --dir");
         }
-        try (InputStream in = Files.newInputStream(file)) {
-            char[] password =
-                    Files.readString(folder.resolve(PASSWORD_FILE)).strip().toCharArray();
-            KeyStore store = KeyStore.getInstance(TYPE);
-            store.load(in, password);
+        try {
+            String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
+            KeyStore store = Certificates.load(Files.readAllBytes(file), password);
             return new Authority(
-                    (PrivateKey) store.getKey(CA, password),
+                    (PrivateKey) store.getKey(CA, password.toCharArray()),
                     (X509Certificate) store.getCertificate(CA),
                     Files.readString(folder.resolve(DATA_KEY_FILE)).strip());
         } catch (GeneralSecurityException e) {
             throw new IOException(file + " cannot be read: " + e.getMessage(), e);
         }
+    }
+
+    /** Sets the data key of the join files that are made from now on. */
+    static void storeDataKey(Path folder, String dataKey) throws IOException {
+        Secrets.replace(folder.resolve(DATA_KEY_FILE), dataKey.getBytes(UTF_8));
     }
 
     /**
@@ -132,118 +117,53 @@ public final class Authority {
      */
     Authority renew(Path folder) throws IOException {
         try {
-            X500Name name = subject();
-            X509Certificate own = signed(name, certificate.getPublicKey(), name, keys(), null);
+            X509Certificate own = Certificates.root(issuer());
             String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
-            KeyStore store = empty();
-            store.setKeyEntry(CA, key, password.toCharArray(), new X509Certificate[] {own});
-            Secrets.replace(folder.resolve(KEY_FILE), bytes(store, password));
+            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA, key, password, own));
             return new Authority(key, own, dataKey);
-        } catch (GeneralSecurityException | OperatorCreationException e) {
+        } catch (GeneralSecurityException e) {
             throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
         }
     }
 
     /** Whether this authority made the file, before or after a renewal. */
     boolean issued(JoinBundle bundle) throws IOException {
-        return JoinKeys.of(bundle).authorityKey().equals(certificate.getPublicKey());
+        return JoinKeys.of(bundle).root().getPublicKey().equals(certificate.getPublicKey());
     }
 
-    private X500Name subject() {
-        return new X500Name(certificate.getSubjectX500Principal().getName());
+    X509Certificate certificate() {
+        return certificate;
     }
 
-    private KeyPair keys() {
-        return new KeyPair(certificate.getPublicKey(), key);
+    byte[] sign(byte[] content) throws GeneralSecurityException {
+        return Certificates.sign(key, content);
+    }
+
+    private Issuer issuer() {
+        return Issuer.of(certificate, key);
     }
 
     /** Signs a new key for a machine that others reach at {@code host}, a name or an address. */
     Identity issue(String name, String host) throws IOException {
         try {
-            KeyPair pair = pair();
-            boolean address = host.matches("[0-9.]+") || host.contains(":");
-            GeneralNames hosts =
-                    new GeneralNames(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
-            X509Certificate own = signed(subject(), pair.getPublic(), name(name), keys(), hosts);
-            String password = password();
-            KeyStore keys = empty();
-            keys.setKeyEntry(NODE, pair.getPrivate(), password.toCharArray(), new X509Certificate[] {own, certificate});
-            KeyStore trusted = empty();
-            trusted.setCertificateEntry(CA, certificate);
-            return new Identity(
-                    bytes(keys, password),
-                    bytes(trusted, password),
-                    password,
-                    dataKey,
-                    own.getNotAfter().toInstant());
-        } catch (GeneralSecurityException | OperatorCreationException e) {
+            KeyPair pair = Certificates.pair();
+            X509Certificate own = Certificates.machine(
+                    issuer(), Certificates.name(name, List.of()), pair.getPublic(), host, Instant.now());
+            return Identity.of(pair.getPrivate(), dataKey, own, certificate);
+        } catch (GeneralSecurityException e) {
             throw new IOException("no certificate for " + host + " can be made: " + e.getMessage(), e);
         }
     }
 
-    /**
-     * A certificate with the extensions that RFC 5280 requires and strict clients check.
-     *
-     * @param hosts null for the authority's own
-     */
-    private static X509Certificate signed(
-            X500Name issuer, PublicKey subjectKey, X500Name subject, KeyPair by, GeneralNames hosts)
-            throws GeneralSecurityException, OperatorCreationException, IOException {
-        Instant now = Instant.now();
-        JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                issuer,
-                new BigInteger(SERIAL_BITS, RANDOM),
-                Date.from(now.minus(EARLIER)),
-                Date.from(now.plus(DAYS, ChronoUnit.DAYS)),
-                subject,
-                subjectKey);
-        JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
-        builder.addExtension(Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(subjectKey));
-        builder.addExtension(
-                Extension.authorityKeyIdentifier, false, identifiers.createAuthorityKeyIdentifier(by.getPublic()));
-        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(hosts == null));
-        if (hosts == null) {
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-        } else {
-            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            // a node both accepts and opens connections
-            KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
-            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
-            builder.addExtension(Extension.subjectAlternativeName, false, hosts);
+    /** A key store with a new enrolment authority, with which a control node signs the certificates of invited machines. */
+    byte[] enrolmentAuthority(String node, String password) throws IOException {
+        try {
+            KeyPair pair = Certificates.pair();
+            X509Certificate own = Certificates.intermediate(
+                    issuer(), Certificates.name(node, List.of(MachineCertificate.ENROLMENT_UNIT)), pair.getPublic());
+            return Certificates.keyStore(CA, pair.getPrivate(), password, own, certificate);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no enrolment authority for " + node + " can be made: " + e.getMessage(), e);
         }
-        return new JcaX509CertificateConverter()
-                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(by.getPrivate())));
-    }
-
-    private static X500Name name(String common) {
-        return new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, common).build();
-    }
-
-    private static KeyPair pair() throws GeneralSecurityException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
-        return generator.generateKeyPair();
-    }
-
-    private static KeyStore empty() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance(TYPE);
-        store.load(null, null);
-        return store;
-    }
-
-    private static byte[] bytes(KeyStore store, String password) throws GeneralSecurityException, IOException {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        store.store(out, password.toCharArray());
-        return out.toByteArray();
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(java.nio.charset.StandardCharsets.UTF_8);
-    }
-
-    private static String password() {
-        byte[] random = new byte[PASSWORD_BYTES];
-        RANDOM.nextBytes(random);
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(random);
     }
 }

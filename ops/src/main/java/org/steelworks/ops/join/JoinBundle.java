@@ -1,21 +1,22 @@
 package org.steelworks.ops.join;
 
+import static org.steelworks.ops.join.JoinJson.JSON;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.steelworks.core.node.Revocations;
 
 /**
  * All that a machine needs to be a node of a cluster, in one file. Whoever has it can join in the machine's name.
@@ -29,6 +30,7 @@ import java.util.stream.Collectors;
  * @param control {@code host:port} of the control nodes
  * @param expires end of the certificate
  * @param jobs what it shares with other control nodes; null where it is the only one, or none
+ * @param enrolmentKey PKCS12 with the key that signs invited machines' certificates; null except on control nodes
  */
 public record JoinBundle(
         int format,
@@ -43,18 +45,18 @@ public record JoinBundle(
         byte[] trustStore,
         String password,
         String dataKey,
-        @JsonInclude(JsonInclude.Include.NON_NULL) JobStorage jobs) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) JobStorage jobs,
+        @JsonInclude(JsonInclude.Include.NON_NULL) byte[] enrolmentKey) {
     /** In the node's folder: the authority's certificate, for whoever talks to the cluster by HTTPS. */
     public static final String AUTHORITY_FILE = "ca.pem";
 
     /** How names of such files end. */
     public static final String ENDING = ".join";
 
+    /** In the node's folder: the data keys, one per line. */
+    static final String DATA_KEY_FILE = "data.key";
+
     private static final int FORMAT = 1;
-    private static final ObjectMapper JSON = new ObjectMapper()
-            .registerModule(new JavaTimeModule())
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-            .enable(SerializationFeature.INDENT_OUTPUT);
     /** Largest file that is read as one. */
     private static final long MOST_BYTES = 1 << 20;
 
@@ -93,7 +95,46 @@ public record JoinBundle(
                 identity.trustStore(),
                 identity.password(),
                 identity.dataKey(),
-                jobs);
+                jobs,
+                roles.contains("control") ? authority.enrolmentAuthority(node, identity.password()) : null);
+    }
+
+    /** The file of a machine that has enrolled; its ports are free ones. */
+    static JoinBundle enrolled(
+            Authority.Identity identity, String node, String host, List<String> roles, List<String> control) {
+        return new JoinBundle(
+                FORMAT,
+                node,
+                host,
+                0,
+                0,
+                roles,
+                control,
+                identity.expires(),
+                identity.keyStore(),
+                identity.trustStore(),
+                identity.password(),
+                identity.dataKey(),
+                null,
+                null);
+    }
+
+    JoinBundle withPorts(int newPort, int newDataPort) {
+        return new JoinBundle(
+                format,
+                node,
+                host,
+                newPort,
+                newDataPort,
+                roles,
+                control,
+                expires,
+                keyStore,
+                trustStore,
+                password,
+                dataKey,
+                jobs,
+                enrolmentKey);
     }
 
     /** @throws IOException naming the file and what is wrong with it */
@@ -117,7 +158,7 @@ public record JoinBundle(
     }
 
     public void write(Path file) throws IOException {
-        Secrets.replace(file, JSON.writeValueAsBytes(this));
+        Secrets.replace(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
     }
 
     /**
@@ -155,6 +196,10 @@ public record JoinBundle(
 
     /** What is wrong if the host resolves to a loopback address on this machine. */
     public Optional<LoopbackRule.Problem> loopback() throws IOException {
+        return loopback(host, control);
+    }
+
+    static Optional<LoopbackRule.Problem> loopback(String host, List<String> control) throws IOException {
         HostPlace place = HostPlace.of(host);
         if (!place.loopback()) {
             return Optional.empty();
@@ -187,11 +232,15 @@ public record JoinBundle(
         Path keys = folder.resolve("key.p12");
         Path trust = folder.resolve("trust.p12");
         Path secret = folder.resolve("password");
-        Path data = folder.resolve("data.key");
+        Path data = folder.resolve(DATA_KEY_FILE);
+        // The cluster may have rotated the data key since this file was made.
+        if (!Files.exists(data) || !sameCluster(folder.resolve(AUTHORITY_FILE))) {
+            Files.deleteIfExists(folder.resolve(Revocations.FILE));
+            Secrets.replace(data, dataKey.getBytes(StandardCharsets.UTF_8));
+        }
         Secrets.write(keys, keyStore);
         Secrets.write(trust, trustStore);
         Secrets.write(secret, password.getBytes(StandardCharsets.UTF_8));
-        Secrets.write(data, dataKey.getBytes(StandardCharsets.UTF_8));
         Files.writeString(folder.resolve(AUTHORITY_FILE), JoinKeys.of(this).authority());
         String tls = "tls { host = %s, key-store = %s, password-file = %s }"
                 .formatted(quoted(host), quoted(keys.toString()), quoted(secret.toString()));
@@ -229,6 +278,16 @@ public record JoinBundle(
         Path file = folder.resolve("node.conf");
         Files.writeString(file, text);
         return file;
+    }
+
+    private boolean sameCluster(Path authority) throws IOException {
+        try {
+            return Certificates.parse(Files.readAllBytes(authority))
+                    .getPublicKey()
+                    .equals(JoinKeys.of(this).root().getPublicKey());
+        } catch (NoSuchFileException | GeneralSecurityException e) {
+            return false;
+        }
     }
 
     private String jobs(Path folder) throws IOException {

@@ -49,7 +49,7 @@ public final class Renewal {
         return List.copyOf(bundles.keySet());
     }
 
-    private static List<Path> joinFiles(Path folder) throws IOException {
+    static List<Path> joinFiles(Path folder) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
             return files.filter(file -> file.toString().endsWith(JoinBundle.ENDING))
                     .sorted()

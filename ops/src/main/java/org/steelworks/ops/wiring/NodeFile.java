@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.ops.join.BindAddress;
@@ -192,6 +193,11 @@ public final class NodeFile {
     /** Whether the node runs jobs, API and dashboard; otherwise it cleans and feeds. */
     public boolean isControl() {
         return settings.roles().contains("control");
+    }
+
+    /** The database of the jobs, if this is a control node. */
+    public JobSettings.Database database() {
+        return settings.jobs().database();
     }
 
     /** Everything that the node is started from. */

@@ -89,7 +89,7 @@ class CertCommandTest {
         assertThat(bundle("node-2").keyStore()).isNotEqualTo(before.keyStore());
         assertThat(bundle("node-2"))
                 .usingRecursiveComparison()
-                .ignoringFields("keyStore", "trustStore", "password", "expires")
+                .ignoringFields("keyStore", "trustStore", "password", "expires", "enrolmentKey")
                 .isEqualTo(before);
     }
 

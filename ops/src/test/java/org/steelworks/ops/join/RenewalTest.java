@@ -163,6 +163,7 @@ class RenewalTest {
                 store("authority", null, authority),
                 PASSWORD,
                 "key",
+                null,
                 null);
         bundle.write(dir.resolve("node-1.join"));
         return bundle;

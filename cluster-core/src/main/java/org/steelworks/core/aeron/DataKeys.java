@@ -1,0 +1,95 @@
+package org.steelworks.core.aeron;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The secrets in {@code steel.aeron.key-file}, one per line: the first encrypts, and all decrypt. A background thread rereads the
+ * file for as long as the object is in use, so a slow disk never stalls the data plane. Any thread.
+ */
+final class DataKeys {
+    private static final Logger LOG = LoggerFactory.getLogger(DataKeys.class);
+    private static final int SHORTEST_SECRET = 32;
+    private static final long REREAD_MS = 500;
+    private static final ScheduledExecutorService READER = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "steel-data-keys");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private final Path file;
+    private volatile List<SecretKeySpec> secrets;
+
+    private DataKeys(Path file) {
+        this.file = file;
+        this.secrets = read();
+    }
+
+    static DataKeys watch(Path file) {
+        DataKeys keys = new DataKeys(file);
+        rereadLater(new WeakReference<>(keys));
+        return keys;
+    }
+
+    /** The same list until the secrets change. */
+    List<SecretKeySpec> current() {
+        return secrets;
+    }
+
+    private static void rereadLater(WeakReference<DataKeys> reference) {
+        var unused = READER.schedule(
+                () -> {
+                    DataKeys keys = reference.get();
+                    if (keys != null) {
+                        keys.reread();
+                        rereadLater(reference);
+                    }
+                },
+                REREAD_MS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    private void reread() {
+        try {
+            List<SecretKeySpec> now = read();
+            if (!now.equals(secrets)) {
+                secrets = now;
+            }
+        } catch (IllegalArgumentException | UncheckedIOException e) {
+            LOG.debug("The data keys stay as they are", e);
+        }
+    }
+
+    private List<SecretKeySpec> read() {
+        String text;
+        try {
+            text = Files.readString(file).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException("steel.aeron.key-file " + file + " cannot be read", e);
+        }
+        // Any other file is one secret, also if it has several lines, as the output of base64 does.
+        List<String> lines =
+                text.matches("[\\w-]{32}(\n[\\w-]{32})+") ? text.lines().toList() : List.of(text);
+        if (text.length() < SHORTEST_SECRET) {
+            throw new IllegalArgumentException("steel.aeron.key-file " + file + " has a secret of " + text.length()
+                    + " characters, it needs " + SHORTEST_SECRET + ": steel cert makes one");
+        }
+        List<SecretKeySpec> read = new ArrayList<>();
+        for (String line : lines) {
+            read.add(new SecretKeySpec(line.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+        }
+        return List.copyOf(read);
+    }
+}

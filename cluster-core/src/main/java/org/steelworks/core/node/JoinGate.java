@@ -1,0 +1,67 @@
+package org.steelworks.core.node;
+
+import java.io.NotSerializableException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.cluster.InternalClusterAction;
+import org.apache.pekko.cluster.protobuf.ClusterMessageSerializer;
+import org.apache.pekko.serialization.SerializerWithStringManifest;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Drops a request to join that {@link CertificateRule} refuses. It wraps Pekko's serializer of cluster messages and changes no
+ * byte: Pekko has no other place where a member can refuse a join, because the joining node enforces its configuration check.
+ */
+public final class JoinGate extends SerializerWithStringManifest {
+    private final ExtendedActorSystem system;
+    private final ClusterMessageSerializer pekko;
+
+    /** Called by Pekko. */
+    public JoinGate(ExtendedActorSystem system) {
+        this.system = system;
+        this.pekko = new ClusterMessageSerializer(system);
+    }
+
+    @Override
+    public int identifier() {
+        return pekko.identifier();
+    }
+
+    @Override
+    public String manifest(Object message) {
+        return pekko.manifest(message);
+    }
+
+    @Override
+    public byte[] toBinary(Object message) {
+        return pekko.toBinary(message);
+    }
+
+    @Override
+    public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+        Object message = pekko.fromBinary(bytes, manifest);
+        if (message instanceof InternalClusterAction.Join join) {
+            check(join);
+        }
+        return message;
+    }
+
+    private void check(InternalClusterAction.Join join) throws NotSerializableException {
+        // A node asks to join after this one has answered it, over a connection that verified its certificate.
+        Optional<MachineCertificate> certificate =
+                PeerCertificates.of(system).at(join.node().address());
+        if (certificate.isEmpty()) {
+            throw new NotSerializableException(join.node().address() + " has not presented a certificate yet");
+        }
+        Set<String> roles = CollectionConverters.asJava(join.roles());
+        List<String> duties =
+                roles.stream().filter(NodeSettings::isDuty).sorted().toList();
+        String refusal = CertificateRule.refusal(certificate.get(), NodeSettings.nodeName(roles, "(none)"), duties);
+        if (!refusal.isEmpty()) {
+            JoinRefusals.add(certificate.get().name(), refusal);
+            throw new NotSerializableException(join.node().address() + " may not join: " + refusal);
+        }
+    }
+}

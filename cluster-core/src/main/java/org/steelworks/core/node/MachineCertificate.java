@@ -1,0 +1,58 @@
+package org.steelworks.core.node;
+
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.security.auth.x500.X500Principal;
+
+/**
+ * What a certificate says about its machine.
+ *
+ * @param name its common name
+ * @param issued by the clock of its issuer
+ * @param enrolled whether an enrolment authority signed it; such a certificate is valid for one name and for worker roles only
+ * @param roles the organizational units of its subject, which are the roles of an enrolled machine
+ */
+public record MachineCertificate(String name, Instant issued, boolean enrolled, Set<String> roles) {
+    /** The organizational unit of an enrolment authority. The root signs it, so that authority cannot omit it. */
+    public static final String ENROLMENT_UNIT = "steelworks enrolment";
+
+    /** A certificate is valid this long before it is issued, because other clocks may be slow. */
+    public static final Duration BACKDATED = Duration.ofDays(1);
+
+    public static MachineCertificate of(X509Certificate certificate) {
+        return new MachineCertificate(
+                String.join(",", values(certificate.getSubjectX500Principal(), "CN")),
+                certificate.getNotBefore().toInstant().plus(BACKDATED),
+                values(certificate.getIssuerX500Principal(), "OU").contains(ENROLMENT_UNIT),
+                Set.copyOf(values(certificate.getSubjectX500Principal(), "OU")));
+    }
+
+    /** The other end of a connection; empty if it presented no certificate. */
+    public static Optional<MachineCertificate> ofPeer(SSLSession session) {
+        try {
+            return Optional.of(of((X509Certificate) session.getPeerCertificates()[0]));
+        } catch (SSLPeerUnverifiedException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static List<String> values(X500Principal principal, String type) {
+        try {
+            return new LdapName(principal.getName())
+                    .getRdns().stream()
+                            .filter(part -> part.getType().equals(type))
+                            .map(part -> part.getValue().toString())
+                            .toList();
+        } catch (InvalidNameException e) {
+            throw new IllegalArgumentException("a certificate has the malformed name " + principal, e);
+        }
+    }
+}

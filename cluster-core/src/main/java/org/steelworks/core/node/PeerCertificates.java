@@ -1,0 +1,151 @@
+package org.steelworks.core.node;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The certificates that an actor system's peers have presented, and the enforcement of {@link Revocations} on its connections.
+ * Any thread.
+ */
+public final class PeerCertificates implements Extension {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerCertificates.class);
+    /** Far more addresses than a cluster has members. */
+    private static final int KEPT = 65_536;
+
+    private static final AbstractExtensionId<PeerCertificates> ID = new AbstractExtensionId<>() {
+        @Override
+        public PeerCertificates createExtension(ExtendedActorSystem system) {
+            return new PeerCertificates(system);
+        }
+    };
+
+    private final ExtendedActorSystem system;
+    private final Path file;
+    private final Set<SSLEngine> engines = Collections.newSetFromMap(new WeakHashMap<>());
+    private final Map<String, MachineCertificate> byAddress = new LinkedHashMap<>(16, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, MachineCertificate> eldest) {
+            return size() > KEPT;
+        }
+    };
+    private Revocations revoked = Revocations.NONE;
+    private boolean unreadable;
+
+    private PeerCertificates(ExtendedActorSystem system) {
+        this.system = system;
+        this.file = Path.of(system.settings().config().getString("steel.cluster.tls.key-store"))
+                .resolveSibling(Revocations.FILE);
+        refresh();
+    }
+
+    /** For a system whose control link uses TLS. */
+    public static PeerCertificates of(ClassicActorSystemProvider system) {
+        return ID.get(system.classicSystem());
+    }
+
+    synchronized SSLEngine track(SSLEngine engine) {
+        engines.add(engine);
+        return engine;
+    }
+
+    /** Records who answered an outbound connection. */
+    synchronized void answered(SSLSession session) {
+        MachineCertificate.ofPeer(session)
+                .ifPresent(peer -> byAddress.put(session.getPeerHost() + ":" + session.getPeerPort(), peer));
+    }
+
+    /** The certificate of whoever last answered at that address. */
+    synchronized Optional<MachineCertificate> at(Address address) {
+        return Optional.ofNullable(byAddress.get(
+                address.getHost().orElse("") + ":" + address.getPort().orElse(0)));
+    }
+
+    /** Why the peer of a session is refused, or empty. */
+    String refusal(SSLSession session) {
+        return MachineCertificate.ofPeer(session).map(this::refusal).orElse("");
+    }
+
+    synchronized String refusal(MachineCertificate peer) {
+        return revoked.refusal(peer);
+    }
+
+    /** Reads the revocations again, and closes the connections of machines that they newly cover. */
+    void refresh() {
+        List<SSLEngine> open;
+        synchronized (this) {
+            Revocations before = revoked;
+            try {
+                revoked = Revocations.read(file);
+                unreadable = false;
+            } catch (IOException e) {
+                if (!unreadable) {
+                    LOG.error("The list of revoked machines cannot be read: {}", e.toString());
+                }
+                unreadable = true;
+            }
+            open = revoked.equals(before) ? List.of() : new ArrayList<>(engines);
+        }
+        open.stream().filter(engine -> !refusal(engine.getSession()).isEmpty()).forEach(PeerCertificates::close);
+    }
+
+    private static void close(SSLEngine engine) {
+        engine.closeOutbound();
+        try {
+            engine.closeInbound();
+        } catch (SSLException e) {
+            // The engine is closed, and reports that the peer did not close first.
+            LOG.debug("Closed a connection of a revoked machine", e);
+        }
+    }
+
+    /** The names of the members that are not leaving, and whether each is a control node. */
+    public Map<String, Boolean> members() {
+        Set<MemberStatus> present = Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
+        Map<String, Boolean> names = new LinkedHashMap<>();
+        for (Member member : Cluster.get(system).state().getMembers()) {
+            if (present.contains(member.status())) {
+                names.put(
+                        NodeSettings.nodeName(
+                                member.getRoles(), member.address().toString()),
+                        member.hasRole("control"));
+            }
+        }
+        return names;
+    }
+
+    /** Downs the members whose certificates are revoked. For control nodes. */
+    public void downRevoked() {
+        refresh();
+        Cluster cluster = Cluster.get(system);
+        for (Member member : cluster.state().getMembers()) {
+            String refusal = at(member.address()).map(this::refusal).orElse("");
+            if (!refusal.isEmpty() && !member.status().equals(MemberStatus.down())) {
+                LOG.warn("Downing {}: {}", member.address(), refusal);
+                cluster.down(member.address());
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.core.node;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The revoked machines. A revocation covers every certificate of a name that was issued up to a time, so it needs no serial
+ * numbers, and a later certificate of the same name is valid.
+ */
+public record Revocations(Map<String, Instant> times) {
+    /** In the folder of a node's key store: one name and time per line. */
+    public static final String FILE = "revoked.txt";
+
+    public static final Revocations NONE = new Revocations(Map.of());
+
+    public Revocations {
+        times = Map.copyOf(times);
+    }
+
+    /** Reads a file; none are revoked if it does not exist. */
+    public static Revocations read(Path file) throws IOException {
+        Map<String, Instant> times = new TreeMap<>();
+        try {
+            for (String line : Files.readAllLines(file)) {
+                int space = line.indexOf(' ');
+                times.put(line.substring(0, Math.max(0, space)), Instant.parse(line.substring(space + 1)));
+            }
+        } catch (NoSuchFileException e) {
+            return NONE;
+        } catch (DateTimeParseException e) {
+            throw new IOException(file + " is damaged: delete it, and the node fetches the list again", e);
+        }
+        return new Revocations(times);
+    }
+
+    /** The content of the file. */
+    public String text() {
+        StringBuilder text = new StringBuilder();
+        new TreeMap<>(times).forEach((name, time) -> text.append(name + " " + time + "\n"));
+        return text.toString();
+    }
+
+    /** The revocations of both. */
+    public Revocations and(Revocations other) {
+        Map<String, Instant> all = new TreeMap<>(times);
+        other.times.forEach((name, time) -> all.merge(name, time, (one, two) -> one.isAfter(two) ? one : two));
+        return new Revocations(all);
+    }
+
+    /** Why the certificate is refused, or empty. */
+    public String refusal(MachineCertificate certificate) {
+        Instant time = times.get(certificate.name());
+        return time == null || certificate.issued().isAfter(time)
+                ? ""
+                : "the certificate of " + certificate.name() + " was revoked at " + time
+                        + ": the machine needs a new join file or a new invitation";
+    }
+}

@@ -1,0 +1,131 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.ActorNotFound;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.node.Node;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.node.PeerCertificates;
+import org.steelworks.ops.join.Applicant;
+import org.steelworks.ops.join.Enrolment;
+import org.steelworks.ops.join.Invitation;
+import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.join.RegistryService;
+
+/** The control node enforces certificates on nodes that check nothing themselves and never ask the registry. */
+@Timeout(300)
+class RevokedNodeTest {
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+
+    @TempDir
+    Path dir;
+
+    private final List<CompletableFuture<Node>> nodes = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        List<CompletableFuture<?>> ends = new ArrayList<>();
+        nodes.forEach(node -> ends.add(node.thenCompose(Node::leave)));
+        ends.forEach(CompletableFuture::join);
+    }
+
+    private String cert(Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of("cert"));
+        all.addAll(List.of(arguments));
+        all.addAll(List.of("--dir", dir.resolve("certs")));
+        CliRun run = CliRun.of(all.toArray());
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out().strip();
+    }
+
+    private NodeSettings settings(JoinBundle bundle, String changes) throws IOException {
+        Path folder = dir.resolve(bundle.node());
+        Config config = ConfigFactory.parseString(changes)
+                .withFallback(ConfigFactory.parseMap(
+                        Map.of("steel.node.dir", folder.resolve("state").toString())))
+                .withFallback(ConfigFactory.parseFile(bundle.unpack(folder, 0).toFile()))
+                .withFallback(ConfigFactory.load());
+        return NodeSettings.from(config);
+    }
+
+    /** In the background, because a node with the control role waits to be let in. */
+    private CompletableFuture<Node> start(NodeSettings settings) {
+        CompletableFuture<Node> node = CompletableFuture.supplyAsync(
+                () -> Node.start(settings, incarnation -> Behaviors.empty()), task -> new Thread(task).start());
+        nodes.add(node);
+        return node;
+    }
+
+    private JoinBundle enrol(Invitation invitation, String name) throws IOException {
+        return new Enrolment(invitation, new Applicant(name, null, 0, 0, dir.resolve(name), "")).complete();
+    }
+
+    private static void contact(Node from, Node to) {
+        from.system()
+                .classicSystem()
+                .actorSelection(to.system().address() + "/system/cluster")
+                .resolveOne(Duration.ofSeconds(3))
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    void shouldRefuseFalseClaimsAndRevokedCertificates() throws Exception {
+        JoinBundle own = JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
+        NodeSettings settings = settings(own, "");
+        Node control = start(settings).join();
+        PeerCertificates peers = PeerCertificates.of(control.system());
+        try (RegistryService registry = RegistryService.start(
+                own, dir.resolve("node-1"), settings.jobs().database())) {
+            registry.serve("", control::system);
+            Invitation invitation =
+                    Invitation.read(Path.of(cert("invite", "--uses", 2))).orElseThrow();
+            Path file = Path.of(cert("node", "filed", "--host", "127.0.0.1", "--port", 0));
+            JoinBundle filed = JoinBundle.read(file);
+
+            var unused = start(settings(
+                    enrol(invitation, "promoted"), "steel.node { roles = [control], port = " + FreePort.find() + " }"));
+            unused = start(settings(enrol(invitation, "renamed"), "steel.node.name = other"));
+            Node worker = start(settings(filed, "")).join();
+
+            await().atMost(DEADLINE).untilAsserted(() -> {
+                assertThat(JoinRefusals.reason("promoted")).contains("claims the role control");
+                assertThat(JoinRefusals.reason("renamed")).contains("claims the name other");
+                assertThat(peers.members()).containsOnlyKeys("node-1", "filed");
+                contact(worker, control);
+            });
+
+            cert("revoke", "filed");
+
+            assertThat(file).doesNotExist();
+            assertThat(peers.members()).containsOnlyKeys("node-1");
+            assertThat(Files.readString(dir.resolve("node-1/revoked.txt"))).startsWith("filed ");
+            Node restarted = start(settings(filed, "")).join();
+            assertThatThrownBy(() -> contact(restarted, control)).hasCauseInstanceOf(ActorNotFound.class);
+            assertThat(peers.members()).containsOnlyKeys("node-1");
+
+            unused = start(
+                    settings(JoinBundle.read(Path.of(cert("node", "filed", "--host", "127.0.0.1", "--port", 0))), ""));
+            await().atMost(DEADLINE)
+                    .untilAsserted(() -> assertThat(peers.members()).containsOnlyKeys("node-1", "filed"));
+        }
+    }
+}
