@@ -88,6 +88,20 @@ class ShardSetTest {
     }
 
     @Test
+    void shouldRefuseAnIndexThatNamesAFileOutsideItsFolder() throws IOException {
+        Path other = pack("other", "hello wonderful world", 4, 3);
+        Path packed = pack("packed", "hello wonderful world", 4, 3);
+        Path index = packed.resolve(ShardIndex.FILE);
+        String text = Files.readString(index);
+        for (String elsewhere : List.of("../other", other.toString())) {
+            Files.writeString(index, text.replace("\"shard_", "\"" + elsewhere + "/shard_"));
+            assertThatThrownBy(() -> ShardSet.open(List.of(packed), BLOCKS_OF_4))
+                    .isInstanceOf(InvalidShard.class)
+                    .hasMessageContaining("names a file outside this folder");
+        }
+    }
+
+    @Test
     void shouldNameAChangedShard() throws IOException {
         Path packed = pack("packed", "hello wonderful world", 4, 3);
         Path second = packed.resolve("shard_0000000001.bin");

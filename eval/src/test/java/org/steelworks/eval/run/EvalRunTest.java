@@ -205,6 +205,9 @@ class EvalRunTest {
                 .hasMessageContaining("fix_unicode_mapper");
         assertThatThrownBy(() -> EvalRun.run(spec.withPromptMappers(List.of("text_length_filter")), EvalListener.NONE))
                 .hasMessageContaining("cannot be a prompt mapper");
+        List<String> withFile = List.of("perplexity_filter: {kenlm_model: marker}\n  - fix_unicode_mapper");
+        assertThatThrownBy(() -> EvalRun.run(spec.withPromptMappers(withFile), EvalListener.NONE))
+                .hasMessageContaining("give names without parameters");
     }
 
     @Test

@@ -63,7 +63,9 @@ final class RecipeAccess {
             boolean probes = uses.stream()
                     .anyMatch(use ->
                             !(use instanceof RecipeUse.File file) || file.hub().isPresent());
-            Path base = probes && reads.target(folder).isEmpty() ? NO_FOLDER : folder;
+            // a folder that appears after this check, such as an upload, could supply such a file unchecked
+            boolean usable = reads.target(folder).filter(Files::isDirectory).isPresent();
+            Path base = probes && !usable ? NO_FOLDER : folder;
             for (RecipeUse use : base.equals(folder) ? uses : uses(text, name, base)) {
                 require(use);
             }
@@ -133,7 +135,7 @@ final class RecipeAccess {
                     : path.startsWith(folder.resolve(CheckpointLocation.FOLDER));
             boolean exported = Files.isRegularFile(path.resolve("config.json"))
                     && !path.getFileName().toString().startsWith("step-");
-            if (!exported && (holdsCheckpoints || Files.exists(folder.resolve(RunFolder.RECIPE)))) {
+            if (holdsCheckpoints || (!exported && Files.exists(folder.resolve(RunFolder.RECIPE)))) {
                 access.writes().requireRun(key, folder);
             }
         }

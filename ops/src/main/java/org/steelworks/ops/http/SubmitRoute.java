@@ -85,7 +85,7 @@ final class SubmitRoute {
                     }
                     return authorized(call, request)
                             .exceptionally(refusal -> {
-                                throw earlier.isPresent()
+                                throw earlier.isPresent() && !isTemporary(refusal)
                                         ? Problem.of((JobAnswer.Refused) earlier.get())
                                                 .exception()
                                         : new CompletionException(Router.unwrap(refusal));
@@ -100,6 +100,10 @@ final class SubmitRoute {
             confinement.requirePriority(call, request.priority());
             return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
         });
+    }
+
+    private static boolean isTemporary(Throwable failure) {
+        return Router.unwrap(failure) instanceof ProblemException refused && refused.problem().status() == 503;
     }
 
     private static Path jobFolder(String dir) {

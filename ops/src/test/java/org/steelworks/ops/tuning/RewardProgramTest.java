@@ -117,4 +117,15 @@ class RewardProgramTest {
             assertThat(program.reward("ab", RewardProgramTest::nothing)).isEqualTo(2);
         }
     }
+
+    /** {@code ConfinedJobSystemTest} covers a token in the node's environment. */
+    @Test
+    void aConfinedProgramIsNotShownTheHubsTokenFile() {
+        List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
+        try (RewardProgram confined = new RewardProgram(command, RewardProgram.LIMIT, true);
+                RewardProgram free = new RewardProgram(command, RewardProgram.LIMIT, false)) {
+            assertThat(confined.reward("{}", () -> {})).isZero();
+            assertThat(free.reward("{}", () -> {})).isEqualTo(1);
+        }
+    }
 }
