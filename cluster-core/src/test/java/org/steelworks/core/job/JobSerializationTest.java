@@ -103,7 +103,11 @@ class JobSerializationTest {
         kit.serializationTestKit()
                 .verifySerialization(new JobScheduler.Revise("k", "kind: x", "r.yaml", "/f", "/d", replyTo), true);
         JobOwner owner = new JobOwner("ada", 1, 2, "0123456789ab", true);
-        kit.serializationTestKit().verifySerialization(new JobScheduler.Recall(new JobScheduler.Submit("k", "kind: x", "r.yaml", "/f", null, null, 0, owner, replyTo)), true);
+        kit.serializationTestKit()
+                .verifySerialization(
+                        new JobScheduler.Recall(
+                                new JobScheduler.Submit("k", "kind: x", "r.yaml", "/f", null, null, 0, owner, replyTo)),
+                        true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Stop(new JobId("j"), replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Resume(new JobId("j"), true, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Delete(new JobId("j"), replyTo), true);

@@ -103,7 +103,8 @@ final class SubmitRoute {
     }
 
     private static boolean isTemporary(Throwable failure) {
-        return Router.unwrap(failure) instanceof ProblemException refused && refused.problem().status() == 503;
+        return Router.unwrap(failure) instanceof ProblemException refused
+                && refused.problem().status() == 503;
     }
 
     private static Path jobFolder(String dir) {

@@ -1,0 +1,106 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A submitter trains and verifies on a real node that has a hub token. The short forms are {@code RoleTableTest}, {@code
+ * ConfinementTest} and {@code RewardProgramTest}.
+ */
+@Tag("long")
+@Timeout(600)
+class ConfinedJobSystemTest {
+    @TempDir
+    Path folder;
+
+    private int port;
+
+    @Test
+    void shouldRunAListedRewardCommandWithoutTheNodesHubToken() throws Exception {
+        port = FreePort.find();
+        Path seen = folder.resolve("seen");
+        Files.writeString(
+                folder.resolve("reward.sh"),
+                "echo \"${HF_TOKEN:-none}\" > " + seen + "\nwhile read -r line; do echo ${#line}; done\n");
+        Path recipe = recipe();
+        Process node = startNode();
+        try {
+            Path admin = folder.resolve("node/token");
+            await().atMost(Duration.ofSeconds(120))
+                    .until(() -> steel(admin, "jobs").exitCode() == 0);
+            Path ada = Files.writeString(
+                    folder.resolve("ada"), succeeds(admin, "token", "create", "--role", "submitter", "--name", "ada"));
+
+            CliRun refused = steel(ada, "submit", recipe, "--set", "grpo.reward.command=[sh, -c, exit]");
+            assertThat(refused.exitCode()).isNotZero();
+            assertThat(refused.err()).contains("may not run [\"sh\",\"-c\",\"exit\"]", "steel.access.reward-commands");
+
+            String job = succeeds(ada, "submit", recipe, "--follow");
+            assertThat(seen).hasContent("none");
+            Files.delete(seen);
+            succeeds(ada, "ledger", "verify", job);
+            assertThat(seen).hasContent("none");
+
+            succeeds(admin, "submit", recipe, "--follow");
+            assertThat(seen).hasContent("marker");
+        } finally {
+            SteelProcess.kill(node);
+        }
+    }
+
+    private Path recipe() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        Files.writeString(folder.resolve("prompts.jsonl"), "{\"prompt\": \"1 + 1\"}\n{\"prompt\": \"2 + 1\"}\n");
+        return Files.writeString(
+                folder.resolve("grpo.yaml"),
+                """
+                kind: grpo
+                model: {init: model}
+                data: {train: [{path: prompts.jsonl}]}
+                grpo: {completions: 2, prompt_tokens: 120, new_tokens: 4, reward: {command: [sh, reward.sh]}}
+                train: {steps: 1, global_batch: 2, micro_batch: 1, precision: fp32, schedule: {warmup_steps: 0}}
+                """);
+    }
+
+    private Process startNode() throws IOException {
+        Path config = Files.writeString(
+                folder.resolve("node.conf"),
+                """
+                steel {
+                  node.dir = node
+                  http.port = %d
+                  access { read-roots = ["%s"], reward-commands = [[sh, "%s"]] }
+                }
+                """
+                        .formatted(port, folder, folder.resolve("reward.sh")));
+        ProcessBuilder node = SteelProcess.builder(
+                        List.of("-XX:TieredStopAtLevel=1", "-Xmx512m"), List.of("node", "--config", config))
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("node.log").toFile());
+        node.environment().put("HF_TOKEN", "marker");
+        return node.start();
+    }
+
+    private String succeeds(Path token, Object... arguments) {
+        CliRun run = steel(token, arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out().strip();
+    }
+
+    private CliRun steel(Path token, Object... arguments) {
+        return CliRun.of(Stream.concat(
+                        Stream.of(arguments), Stream.of("--cluster", "http://127.0.0.1:" + port, "--token-file", token))
+                .toArray());
+    }
+}
