@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.hub.HubSettings;
+import org.steelworks.ops.upload.UploadSettings;
+import org.steelworks.ops.upload.UploadStore;
 
 /** Works out what a token below the role admin may use on this node. Thread-safe. */
 public final class Access {
@@ -34,7 +36,7 @@ public final class Access {
         anchors.add(settings.jobsDir());
         Set<Path> own = jobFolders(jobs.stream().filter(token::owns), anchors);
         Set<Path> others = jobFolders(jobs.stream().filter(job -> !token.owns(job)), anchors);
-        Set<Path> readable = readableFolders(own);
+        Set<Path> readable = readableFolders(token, own);
         Set<Path> writable = withTargets(settings.writeRoots());
         writable.addAll(own);
         return new TokenAccess(
@@ -46,9 +48,10 @@ public final class Access {
     }
 
     /** Everything that a token may read in place. */
-    private Set<Path> readableFolders(Set<Path> ownJobs) {
+    private Set<Path> readableFolders(JobOwner token, Set<Path> ownJobs) {
         Set<Path> folders = withTargets(settings.readRoots());
         folders.addAll(ownJobs);
+        folders.addAll(withTargets(List.of(UploadStore.folderOf(settings.jobsDir(), token.token()))));
         return folders;
     }
 
@@ -56,6 +59,7 @@ public final class Access {
     private Set<Path> closed(List<Path> listed) {
         List<Path> closed = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
         closed.removeAll(listed);
+        closed.add(settings.jobsDir().resolve(UploadSettings.FOLDER));
         closed.addAll(SYSTEM);
         closed.addAll(settings.secrets());
         closed.addAll(hub.tokenFiles());

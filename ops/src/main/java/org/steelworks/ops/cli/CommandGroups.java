@@ -36,6 +36,7 @@ final class CommandGroups {
                         "lab",
                         "drill",
                         "submit",
+                        "uploads",
                         "status",
                         "jobs",
                         "job",

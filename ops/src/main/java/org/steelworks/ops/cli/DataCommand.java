@@ -127,6 +127,7 @@ final class DataCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int add(
             @Mixin ClusterOptions cluster,
+            @Mixin UploadOptions uploads,
             @Option(
                             names = "--dir",
                             paramLabel = "D",
@@ -154,7 +155,7 @@ final class DataCommand implements Runnable {
         }
         String named = set == null ? null : named(set);
         if (dir == null) {
-            toJob(cluster, arguments.get(0), paths, named);
+            toJob(cluster, uploads, arguments.get(0), paths, named);
         } else {
             toFolder(dir.toAbsolutePath().normalize(), paths, named);
         }
@@ -286,11 +287,12 @@ final class DataCommand implements Runnable {
         spec.commandLine().getErr().println(run + " has new weights: " + sets);
     }
 
-    private void toJob(ClusterOptions cluster, String id, List<Path> paths, String set)
+    private void toJob(ClusterOptions cluster, UploadOptions uploads, String id, List<Path> paths, String set)
             throws IOException, InterruptedException {
         ObjectNode body = JsonNodeFactory.instance.objectNode().put("set", set);
         ArrayNode list = body.putArray("paths");
-        paths.forEach(path -> list.add(path.toString()));
+        Map<String, String> uploaded = uploads.upload(cluster.client(), paths);
+        paths.forEach(path -> list.add(uploaded.getOrDefault(path.toString(), path.toString())));
         JsonNode added = change(cluster, id, "data", body);
         say("Job " + id, added.path("shards").asInt(), added.path("blocks").asLong());
     }

@@ -44,6 +44,7 @@ final class Subcommands {
         classes.put("drill", DrillCommand.class);
         classes.put("submit", SubmitCommand.class);
         classes.put("download", DownloadCommand.class);
+        classes.put("uploads", UploadsCommand.class);
         classes.put("status", StatusCommand.class);
         classes.put("jobs", JobsCommand.class);
         classes.put("job", JobCommand.class);

@@ -21,7 +21,10 @@ import picocli.CommandLine.Spec;
 /** {@code steel submit}: a recipe, resolved here, as a job of a cluster. */
 @Command(
         name = "submit",
-        description = "Submit a recipe to a cluster and print the job's id.",
+        description = {
+            "Submit a recipe to a cluster and print the job's id.",
+            "Local files and folders that the job cannot read in place are uploaded first."
+        },
         mixinStandardHelpOptions = true)
 final class SubmitCommand implements Callable<Integer> {
     private static final Pattern PLACE = Pattern.compile("(?m)^recipe:([0-9]{1,6})");
@@ -35,6 +38,9 @@ final class SubmitCommand implements Callable<Integer> {
 
     @Mixin
     private ClusterOptions cluster;
+
+    @Mixin
+    private UploadOptions uploads;
 
     @Option(
             names = "--key",
@@ -64,15 +70,16 @@ final class SubmitCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
         HubRecipes.warnOfMissing(spec, read);
+        ApiClient client = cluster.client();
+        Recipe sent = RecipeInputs.moved(read, uploads.upload(client, RecipeInputs.of(read)));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
-        body.put("recipe", read.resolvedYaml());
+        body.put("recipe", sent.resolvedYaml());
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        ApiClient client = cluster.client();
-        JsonNode job = submitted(client, body, read);
+        JsonNode job = submitted(client, body, sent);
         job.path("unchecked")
                 .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
         String id = job.path("id").asText();

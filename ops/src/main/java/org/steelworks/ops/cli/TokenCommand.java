@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import org.steelworks.ops.http.Role;
+import org.steelworks.ops.upload.ByteSize;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -71,7 +72,13 @@ final class TokenCommand implements Runnable {
                             names = "--workers",
                             paramLabel = "N",
                             description = "Workers that its runs may have together (default: any number).")
-                    Integer workers)
+                    Integer workers,
+            @Option(
+                            names = "--upload-quota",
+                            paramLabel = "SIZE",
+                            description = "What its uploads may take together, such as 500MiB or 200GiB (default: the"
+                                    + " setting steel.uploads.quota).")
+                    String uploadQuota)
             throws IOException {
         ObjectNode body =
                 JsonNodeFactory.instance.objectNode().put("name", name).put("role", role.word());
@@ -83,6 +90,15 @@ final class TokenCommand implements Runnable {
         }
         if (workers != null) {
             body.put("workers", atLeastOne("--workers", workers));
+        }
+        if (uploadQuota != null) {
+            body.put(
+                    "upload_bytes",
+                    ByteSize.parse(uploadQuota)
+                            .orElseThrow(() -> new ParameterException(
+                                    spec.commandLine(),
+                                    "--upload-quota is '" + uploadQuota
+                                            + "': give a whole number with MiB, GiB or TiB")));
         }
         JsonNode made = cluster.client().makeToken(body);
         spec.commandLine().getOut().println(made.path("token").asText());

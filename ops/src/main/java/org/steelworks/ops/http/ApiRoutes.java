@@ -23,6 +23,7 @@ import org.steelworks.ops.access.Access;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.ClusterStateSource;
+import org.steelworks.ops.upload.Uploads;
 
 /**
  * The API under {@code /api/v1}, and what probes and scrapers ask. {@code openapi.json} describes exactly these routes; a
@@ -53,7 +54,8 @@ public final class ApiRoutes {
             Path nodeDir,
             Tokens tokens,
             RecipeCheck check,
-            Access access) {
+            Access access,
+            Uploads uploads) {
         this.state = state;
         this.meters = meters;
         JobClient jobs = new JobClient(scheduler, system, state);
@@ -62,6 +64,7 @@ public final class ApiRoutes {
         SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, blocking);
         endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
         endpoints.addAll(new DataRoutes(jobs, confinement).endpoints());
+        endpoints.addAll(new UploadRoutes(uploads, tokens, confinement).endpoints());
         endpoints.addAll(new RunRoutes(jobs, curves, system).endpoints());
         endpoints.addAll(new WorkerRoutes(system, state).endpoints());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());

@@ -23,13 +23,14 @@ final class TokenDatabase {
     private static final String PAGE_KEY = "page-key";
     private static final String LAST_TABLE = "steel_secrets";
     /** What tables made by an earlier release lack. */
-    private static final String[] COLUMNS = {"most_jobs", "most_workers"};
+    private static final Map<String, String> COLUMNS =
+            Map.of("most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT");
 
     private static final String[] TABLES = {
         "CREATE TABLE IF NOT EXISTS steel_tokens (token_sha256 VARCHAR(64) PRIMARY KEY, token_name VARCHAR(200) NOT NULL,"
                 + " token_role VARCHAR(20) NOT NULL, expires_ms BIGINT NOT NULL, created_ms BIGINT NOT NULL,"
                 + " made_by VARCHAR(200), revoked_ms BIGINT, most_jobs INTEGER DEFAULT 0 NOT NULL,"
-                + " most_workers INTEGER DEFAULT 0 NOT NULL)",
+                + " most_workers INTEGER DEFAULT 0 NOT NULL, upload_bytes BIGINT DEFAULT 0 NOT NULL)",
         "CREATE TABLE IF NOT EXISTS steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200) NOT NULL)"
     };
 
@@ -61,9 +62,9 @@ final class TokenDatabase {
             Map<String, TokenEntry> valid = new LinkedHashMap<>();
             Set<String> revoked = new HashSet<>();
             try (Statement statement = connection.createStatement();
-                    ResultSet rows = statement.executeQuery(
-                            "SELECT token_sha256, token_name, token_role, expires_ms,"
-                                    + " created_ms, made_by, revoked_ms, most_jobs, most_workers FROM steel_tokens ORDER BY created_ms, token_sha256")) {
+                    ResultSet rows = statement.executeQuery("SELECT token_sha256, token_name, token_role, expires_ms,"
+                            + " created_ms, made_by, revoked_ms, most_jobs, most_workers, upload_bytes"
+                            + " FROM steel_tokens ORDER BY created_ms, token_sha256")) {
                 while (rows.next()) {
                     String sha256 = rows.getString(1);
                     rows.getLong(7);
@@ -81,7 +82,8 @@ final class TokenDatabase {
                                     rows.getLong(5),
                                     rows.getString(6),
                                     rows.getInt(8),
-                                    rows.getInt(9)));
+                                    rows.getInt(9),
+                                    rows.getLong(10)));
                 }
             }
             return new Known(valid, revoked);
@@ -92,8 +94,8 @@ final class TokenDatabase {
         connected(connection -> {
             try (PreparedStatement insert =
                     connection.prepareStatement("INSERT INTO steel_tokens (token_sha256, token_name, token_role,"
-                            + " expires_ms, created_ms, made_by, most_jobs, most_workers)"
-                            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?)")) {
+                            + " expires_ms, created_ms, made_by, most_jobs, most_workers, upload_bytes)"
+                            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
                 insert.setString(1, entry.sha256());
                 insert.setString(2, entry.name());
                 insert.setString(3, entry.role().name());
@@ -102,6 +104,7 @@ final class TokenDatabase {
                 insert.setString(6, entry.madeBy());
                 insert.setInt(7, entry.jobs());
                 insert.setInt(8, entry.workers());
+                insert.setLong(9, entry.uploadBytes());
                 return insert.executeUpdate();
             }
         });
@@ -168,12 +171,12 @@ final class TokenDatabase {
         try (Statement statement = connection.createStatement();
                 ResultSet tables = known.getTables(null, null, cased(known, LAST_TABLE), null)) {
             if (tables.next()) {
-                for (String column : COLUMNS) {
+                for (String column : COLUMNS.keySet()) {
                     try (ResultSet found =
                             known.getColumns(null, null, cased(known, "steel_tokens"), cased(known, column))) {
                         if (!found.next()) {
-                            statement.execute("ALTER TABLE steel_tokens ADD COLUMN IF NOT EXISTS " + column
-                                    + " INTEGER DEFAULT 0 NOT NULL");
+                            statement.execute("ALTER TABLE steel_tokens ADD COLUMN IF NOT EXISTS " + column + " "
+                                    + COLUMNS.get(column) + " DEFAULT 0 NOT NULL");
                         }
                     }
                 }

@@ -11,9 +11,18 @@ import org.steelworks.core.job.JobOwner;
  * @param madeBy who made it: the name of another token, or a node; null where it was not kept
  * @param jobs see {@link JobOwner}; absent: any number
  * @param workers likewise
+ * @param uploadBytes its upload quota; absent or 0: {@code steel.uploads.quota}
  */
 record TokenEntry(
-        String name, Role role, String sha256, long expiresMs, long createdMs, String madeBy, int jobs, int workers) {
+        String name,
+        Role role,
+        String sha256,
+        long expiresMs,
+        long createdMs,
+        String madeBy,
+        int jobs,
+        int workers,
+        long uploadBytes) {
     private static final int ID_DIGITS = 12;
     private static final long LEEWAY_MS = 60_000;
     private static final long KEPT_MS = 7 * 86_400_000L;

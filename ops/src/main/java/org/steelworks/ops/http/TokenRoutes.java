@@ -1,5 +1,6 @@
 package org.steelworks.ops.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -19,7 +20,8 @@ import org.steelworks.core.job.JobOwner;
 /** Tokens of the API: make one, list them, revoke one. For administrators. */
 final class TokenRoutes {
     private static final String TOKENS = "/api/v1/tokens";
-    private static final Set<String> FIELDS = Set.of("name", "role", "expires_seconds", "jobs", "workers");
+    private static final Set<String> FIELDS =
+            Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes");
     private static final int NEVER = Integer.MAX_VALUE;
     private static final int MOST_SECONDS = (int) Duration.ofDays(3650).toSeconds();
 
@@ -68,9 +70,10 @@ final class TokenRoutes {
         }
         Duration validFor = seconds == NEVER ? null : Duration.ofSeconds(seconds);
         JobOwner owner = new JobOwner(name, most(body, "jobs"), most(body, "workers"));
+        long uploadBytes = uploadBytes(body.path("upload_bytes"));
         String by = call.principal().name();
         return waiting(() -> {
-            Tokens.Made made = tokens.make(owner, role, validFor, by);
+            Tokens.Made made = tokens.make(owner, role, validFor, by, uploadBytes);
             return Answers.json(201, json(made.entry()).put("token", made.token()))
                     .addHeader(RawHeader.create(
                             "Location", TOKENS + "/" + made.entry().id()));
@@ -102,6 +105,15 @@ final class TokenRoutes {
         return most;
     }
 
+    private static long uploadBytes(JsonNode given) {
+        boolean absent = given.isMissingNode() || given.isNull();
+        if (!absent && !(given.isIntegralNumber() && given.canConvertToLong() && given.longValue() > 0)) {
+            throw JsonBody.malformed(
+                    "upload_bytes is not a whole number above 0", "Give one, or leave it out for steel.uploads.quota");
+        }
+        return given.asLong();
+    }
+
     private static Role role(String word) {
         for (Role role : Role.values()) {
             if (role.word().equals(word)) {
@@ -123,7 +135,8 @@ final class TokenRoutes {
                 .put("expires", entry.expiresMs() == Long.MAX_VALUE ? null : time(entry.expiresMs()))
                 .put("made_by", entry.madeBy())
                 .put("jobs", entry.jobs() == 0 ? null : entry.jobs())
-                .put("workers", entry.workers() == 0 ? null : entry.workers());
+                .put("workers", entry.workers() == 0 ? null : entry.workers())
+                .put("upload_bytes", entry.uploadBytes() == 0 ? null : entry.uploadBytes());
     }
 
     private static String time(long ms) {

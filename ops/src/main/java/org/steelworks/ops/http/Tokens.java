@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -126,15 +127,22 @@ public final class Tokens {
                 .toList();
     }
 
+    /** Makes a token with the default upload quota. */
+    Made make(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
+        return make(owner, role, validFor, madeBy, 0);
+    }
+
     /**
      * Makes a token. Waits for the database.
      *
      * @param owner its name, and what it may have at once
      * @param validFor null: until it is revoked
      * @param madeBy who asks for it
+     * @param uploadBytes its upload quota; 0 for the default
      * @throws ProblemException where the name is taken, there are too many, or the database is away
      */
-    synchronized Made make(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
+    synchronized Made make(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
+            throws IOException {
         String name = owner.name();
         List<TokenEntry> entries = new ArrayList<>(kept());
         List<TokenEntry> valid = valid();
@@ -153,8 +161,8 @@ public final class Tokens {
         String token = "steel_" + secret(random);
         long now = clock.millis();
         long expires = validFor == null ? Long.MAX_VALUE : now + validFor.toMillis();
-        TokenEntry entry =
-                new TokenEntry(name, role, sha256(token), expires, now, madeBy, owner.jobs(), owner.workers());
+        TokenEntry entry = new TokenEntry(
+                name, role, sha256(token), expires, now, madeBy, owner.jobs(), owner.workers(), uploadBytes);
         inDatabase(known -> known.add(entry));
         entries.add(entry);
         keep(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
@@ -233,7 +241,8 @@ public final class Tokens {
                                     own.createdMs(),
                                     node,
                                     own.jobs(),
-                                    own.workers());
+                                    own.workers(),
+                                    own.uploadBytes());
                     database.add(added);
                     entries.add(added);
                 }
@@ -264,6 +273,14 @@ public final class Tokens {
             file.write(next);
             stored = next;
         }
+    }
+
+    /** The upload quota of the token with this id, if it has one of its own. */
+    OptionalLong uploadQuota(String id) {
+        return stored.tokens().stream()
+                .filter(entry -> entry.id().equals(id) && entry.uploadBytes() > 0)
+                .mapToLong(TokenEntry::uploadBytes)
+                .findFirst();
     }
 
     /** Whose token this is. */

@@ -34,7 +34,7 @@ import org.steelworks.ops.upload.UploadStore;
  * deduplicated and checked against its hashes. Reads files: spawn on the blocking dispatcher.
  */
 public final class UploadHost extends AbstractBehavior<ToHost> {
-    /** Its name below a node's guardian. */
+    /** Its name among a node's system actors. */
     public static final String NAME = "uploads";
 
     private static final Logger LOG = LoggerFactory.getLogger(UploadHost.class);

@@ -6,6 +6,7 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
@@ -16,6 +17,7 @@ import org.steelworks.ops.standby.UploadProtocol.ToHost;
 import org.steelworks.ops.upload.UploadCopies;
 import org.steelworks.ops.upload.UploadId;
 import org.steelworks.ops.upload.UploadRefused;
+import org.steelworks.ops.upload.UploadStore;
 
 /**
  * Copies uploads between the reachable control nodes, in any direction: a user may send one to a node that does not lead.
@@ -24,6 +26,12 @@ import org.steelworks.ops.upload.UploadRefused;
  */
 public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implements UploadCopies {
     private static final Logger LOG = LoggerFactory.getLogger(UploadPeers.class);
+
+    /** Starts this node's host. */
+    public static UploadPeers start(ActorSystem<?> system, UploadStore store) {
+        return new UploadPeers(
+                system, system.systemActorOf(UploadHost.create(store), UploadHost.NAME, DispatcherSelector.blocking()));
+    }
 
     @Override
     public boolean spread(UploadId upload) throws UploadRefused {
@@ -73,7 +81,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implement
                 .filter(member -> !member.address().equals(cluster.selfMember().address()))
                 .filter(member -> !cluster.state().getUnreachable().contains(member))
                 .map(member -> ActorRefResolver.get(system)
-                        .<ToHost>resolveActorRef(member.address() + "/user/" + UploadHost.NAME))
+                        .<ToHost>resolveActorRef(member.address() + "/system/" + UploadHost.NAME))
                 .toList();
     }
 }

@@ -48,7 +48,13 @@ public record UploadManifest(List<Entry> files) {
 
     /** Reads JSON and checks it. */
     public static UploadManifest read(InputStream in) throws IOException {
-        byte[] json = in.readNBytes(MAX_JSON + 1);
+        byte[] json;
+        try {
+            json = in.readNBytes(MAX_JSON + 1);
+        } catch (IOException e) {
+            throw new UploadRefused(
+                    Reason.BROKEN_OFF, "the list of files broke off: " + e.getMessage(), "Send it again");
+        }
         if (json.length > MAX_JSON) {
             throw invalid("the list of files is larger than " + ByteSize.text(MAX_JSON), "Send fewer, larger files");
         }

@@ -40,7 +40,13 @@ import org.steelworks.ops.hub.HubProgress;
 import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.ops.standby.UploadPeers;
 import org.steelworks.ops.status.ClusterStateSource;
+import org.steelworks.ops.upload.UploadCopies;
+import org.steelworks.ops.upload.UploadSettings;
+import org.steelworks.ops.upload.UploadStore;
+import org.steelworks.ops.upload.UploadUsers;
+import org.steelworks.ops.upload.Uploads;
 
 /** API and dashboard of a node. */
 final class NodeApi {
@@ -91,14 +97,21 @@ final class NodeApi {
             Meters meters) {
         List<HttpSettings> servers;
         Access access;
+        UploadStore store;
         try {
             servers = servers(config);
+            store = new UploadStore(UploadSettings.from(config, settings.jobs().dir()), Clock.systemUTC());
             access = new Access(
                     AccessSettings.from(config, settings.dir(), settings.jobs().dir()), HubSettings.ofProcess());
         } catch (IllegalArgumentException | ConfigException e) {
             return CompletableFuture.failedFuture(new NodeFailure(e.getMessage(), e));
         }
         tokens.shareIn(settings.jobs().database(), settings.name(), system);
+        Uploads uploads = new Uploads(
+                store,
+                new UploadUsers(system, scheduler),
+                settings.jobs().copied() ? UploadPeers.start(system, store) : UploadCopies.NONE);
+        uploads.sweepRegularly();
         RunCurves curves = new RunCurves();
         List<Endpoint> api = new ApiRoutes(
                         system,
@@ -109,7 +122,8 @@ final class NodeApi {
                         settings.dir(),
                         tokens,
                         recipeCheck(config, settings),
-                        access)
+                        access,
+                        uploads)
                 .endpoints();
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
         system.getWhenTerminated().whenComplete((done, failure) -> audit.close());

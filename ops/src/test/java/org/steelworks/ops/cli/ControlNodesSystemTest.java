@@ -3,6 +3,7 @@ package org.steelworks.ops.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,6 +147,28 @@ class ControlNodesSystemTest {
         return answer[0].out().strip();
     }
 
+    /** As a submitter, at a node that does not lead: the leader and its successor both need copies of the uploads. */
+    private String uploadedAndSubmitted(Path recipe) throws IOException {
+        await("all control nodes are up").atMost(DEADLINE).until(() -> {
+            CliRun status = ask("node-3", "status", "--json");
+            return status.exitCode() == 0
+                    && new ObjectMapper()
+                                    .readTree(status.out()).path("members").findValuesAsText("status").stream()
+                                            .filter("up"::equals)
+                                            .count()
+                            == nodes.size();
+        });
+        CliRun made = ask("node-3", "token", "create", "--role", "submitter", "--name", "ada");
+        Path token = Files.writeString(dir.resolve("ada"), made.out());
+        CliRun[] answer = new CliRun[1];
+        await().atMost(DEADLINE).untilAsserted(() -> {
+            String url = "http://127.0.0.1:" + ports.get("node-3");
+            answer[0] = steel("submit", recipe, "--key", "once", "--cluster", url, "--token-file", token);
+        });
+        assertThat(answer[0].err()).containsIgnoringCase("upload");
+        return answer[0].out().strip();
+    }
+
     /** Some steps with so many. */
     private static void awaitWorkers(TrainedRun run, int workers) {
         await(workers + " workers train").atMost(DEADLINE).until(() -> {
@@ -232,7 +255,7 @@ class ControlNodesSystemTest {
     void shouldGoOnWithARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
         ownDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");
-        String job = submitted(recipe);
+        String job = uploadedAndSubmitted(recipe);
         Map<String, TrainedRun> runs = new LinkedHashMap<>();
         List.of("node-1", "node-2", "node-3")
                 .forEach(node -> runs.put(node, new TrainedRun(disk(node).resolve(job))));

@@ -71,6 +71,11 @@ class RoleTableTest {
             operator  POST /api/v1/workers/{worker}/restart
             operator  POST /api/v1/nodes/{node}/drain
             operator  POST /api/v1/nodes/{node}/dismiss
+            submitter GET /api/v1/uploads
+            submitter POST /api/v1/uploads
+            submitter GET /api/v1/uploads/in-place
+            submitter PUT /api/v1/uploads/{id}/files/{hash}
+            submitter DELETE /api/v1/uploads/{id}
             admin     GET /api/v1/tokens
             admin     POST /api/v1/tokens
             admin     DELETE /api/v1/tokens/{id}

@@ -48,6 +48,11 @@ import org.steelworks.ops.download.DownloadHost;
 import org.steelworks.ops.hub.HubSettings;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.status.StatusBoard;
+import org.steelworks.ops.upload.UploadCopies;
+import org.steelworks.ops.upload.UploadSettings;
+import org.steelworks.ops.upload.UploadStore;
+import org.steelworks.ops.upload.UploadUsers;
+import org.steelworks.ops.upload.Uploads;
 
 /**
  * A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. Closing it fails if
@@ -72,6 +77,7 @@ public final class RunningServer implements AutoCloseable {
     public final Tokens tokens;
     public final String admin;
     public final Router router;
+    public final Uploads uploads;
     public final ActorRef<JobScheduler.Command> scheduler;
     public final ActorRef<StatusBoard.Command> board;
     /** What the runs were told. */
@@ -124,6 +130,10 @@ public final class RunningServer implements AutoCloseable {
         tokens = Tokens.open(folder, Clock.systemUTC(), new SecureRandom());
         admin = Files.readString(tokens.tokenFile()).strip();
         var state = StatusBoard.source(board, kit.system());
+        uploads = new Uploads(
+                new UploadStore(UploadSettings.from(root, jobs.dir()), Clock.systemUTC()),
+                new UploadUsers(kit.system(), scheduler),
+                UploadCopies.NONE);
         RunCurves curves = new RunCurves();
         List<Endpoint> endpoints = new ArrayList<>(new ApiRoutes(
                         kit.system(),
@@ -134,7 +144,8 @@ public final class RunningServer implements AutoCloseable {
                         folder,
                         tokens,
                         (recipe, name, at, confined) -> found,
-                        new Access(AccessSettings.from(root, folder, jobs.dir()), hub))
+                        new Access(AccessSettings.from(root, folder, jobs.dir()), hub),
+                        uploads)
                 .endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, tokens, false);
         endpoints.addAll(dashboard.endpoints());

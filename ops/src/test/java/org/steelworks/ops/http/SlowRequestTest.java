@@ -3,6 +3,7 @@ package org.steelworks.ops.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -64,13 +65,38 @@ class SlowRequestTest {
         }
     }
 
+    @Test
+    void shouldLetAnUploadTakeLongerThanOtherBodies() throws Exception {
+        // the SHA-256 of "abc"
+        String hash = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        String files = "{\"files\": [{\"path\": \"a\", \"bytes\": 3, \"sha256\": \"" + hash + "\"}]}";
+        String id = new ObjectMapper()
+                .readTree(server.post("/api/v1/uploads", files).body())
+                .path("id")
+                .asText();
+        try (Socket upload = begun("PUT /api/v1/uploads/" + id + "/files/" + hash, "Content-Length: 3")) {
+            upload.getOutputStream().write('a');
+            try (Socket later = begun("Content-Length: 100")) {
+                assertThat(status(later)).isEqualTo("408");
+            }
+            upload.getOutputStream().write("bc".getBytes(US_ASCII));
+
+            assertThat(status(upload)).isEqualTo("200");
+        }
+        assertThat(server.post("/api/v1/uploads", files).body()).contains("\"complete\":true");
+    }
+
     private Socket begun(String length) throws IOException {
+        return begun("POST /api/v1/jobs", length);
+    }
+
+    private Socket begun(String request, String length) throws IOException {
         URI address = URI.create(server.url());
         Socket socket = new Socket(address.getHost(), address.getPort());
         socket.setSoTimeout(PATIENCE_MILLIS);
         socket.getOutputStream()
-                .write(("POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + server.admin
-                                + "\r\n" + length + "\r\n\r\n")
+                .write((request + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + server.admin + "\r\n"
+                                + length + "\r\n\r\n")
                         .getBytes(US_ASCII));
         return socket;
     }

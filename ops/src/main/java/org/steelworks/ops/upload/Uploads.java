@@ -9,24 +9,25 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Keeps the uploads that jobs need, fetches those that this node missed while it was away, and lets the others expire. Removes
- * nothing while the scheduler does not answer. Blocks.
- */
-public record UploadSweep(UploadStore store, UploadUsers users, UploadCopies copies) implements Runnable {
-    private static final Logger LOG = LoggerFactory.getLogger(UploadSweep.class);
+/** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
+public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies) {
+    private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
     private static final Duration FIRST_AFTER = Duration.ofSeconds(30);
     private static final Duration EVERY = Duration.ofMinutes(2);
 
     /** Repeats the sweep until the actor system ends. */
-    public void schedule(ActorSystem<?> system) {
+    public void sweepRegularly() {
+        ActorSystem<?> system = users.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
-                        FIRST_AFTER, EVERY, this, system.dispatchers().lookup(DispatcherSelector.blocking()));
+                        FIRST_AFTER, EVERY, this::sweep, system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
-    @Override
-    public void run() {
+    /**
+     * Keeps the uploads that jobs need, fetches those that this node missed while it was away, and lets the others expire. Removes
+     * nothing while the scheduler does not answer. Blocks.
+     */
+    public void sweep() {
         try {
             List<UploadId> stored = store.all();
             if (stored.isEmpty() && copies.equals(UploadCopies.NONE)) {

@@ -1,0 +1,135 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.hub.HubSettings;
+import org.steelworks.ops.lab.Lab;
+
+/**
+ * A submitter on a machine that shares no folder with the cluster fine-tunes SmolLM2-135M-Instruct over HTTPS and downloads the
+ * result. The lab has no route to the hub, so each machine gets a hub cache of its own beforehand. Needs root. The expected values
+ * are those of {@link RealModelSystemTest}.
+ */
+@Tag("real")
+class RealModelRemoteSystemTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();
+    private static final List<String> FLAGS = List.of("-XX:+UseSerialGC");
+    /** Only ends a test whose command hangs. */
+    private static final Duration DEADLINE = Duration.ofMinutes(15);
+    /** As in {@link RealModelSystemTest}. */
+    private static final double LOSS_TOLERANCE = 2e-3;
+
+    private static final int NODE = 1;
+    private static final int LAPTOP = 2;
+
+    @TempDir
+    private Path folder;
+
+    private Lab lab;
+
+    @Test
+    void aSubmitterFineTunesOnLocalFilesAndDownloadsTheModel() throws Exception {
+        JsonNode expected = JSON.readTree(CASES.resolve("expected.json").toFile());
+        String model = expected.path("model").asText();
+        try (Lab network = new Lab(folder.resolve("machines"))) {
+            lab = network;
+            lab.add();
+            lab.add();
+            cacheOnBothMachines(model);
+            Map<String, String> submitter = startCluster(model);
+            for (String file : List.of("sft.yaml", "train.jsonl", "validation.jsonl")) {
+                Files.copy(CASES.resolve(file), lab.folder(LAPTOP).resolve(file));
+            }
+
+            String job = finish(on(LAPTOP, submitter, "submit", "sft.yaml"));
+            finish(on(LAPTOP, submitter, "download", job, "--out", "model", "--wait"));
+
+            List<String> steps =
+                    Files.readAllLines(lab.folder(NODE).resolve("node/state/jobs/" + job + "/metrics.jsonl"));
+            assertThat(steps).hasSameSizeAs(expected.at("/sft/steps"));
+            for (int step = 0; step < steps.size(); step++) {
+                assertThat(JSON.readTree(steps.get(step)).path("loss").asDouble())
+                        .isCloseTo(expected.at("/sft/steps/" + step + "/loss").asDouble(), within(LOSS_TOLERANCE));
+            }
+            Path question = Files.writeString(
+                    folder.resolve("question"),
+                    expected.at("/sft/answer/question").asText() + "\n");
+            assertThat(finish(on(LAPTOP, Map.of(), "chat", "model", "--greedy").redirectInput(question.toFile())))
+                    .isEqualTo(expected.at("/sft/answer/text").asText());
+        }
+    }
+
+    private void cacheOnBothMachines(String model) throws Exception {
+        finish(SteelProcess.builder(
+                FLAGS, List.of("generate", "--model", model, "--prompt", "Hi", "--max-new-tokens", 1)));
+        Path cached = HubSettings.ofProcess().cache().resolve("models--" + model.replace("/", "--"));
+        for (int machine : List.of(NODE, LAPTOP)) {
+            Path cache = Files.createDirectories(lab.folder(machine).resolve("hub"));
+            finish(new ProcessBuilder("cp", "-a", cached.toString(), cache.toString()));
+        }
+    }
+
+    /** Returns the environment of a submitter. */
+    private Map<String, String> startCluster(String model) throws Exception {
+        Path disk = lab.folder(NODE);
+        finish(on(NODE, Map.of(), "cert", "init", "--host", lab.address(NODE)));
+        // without the hub the node cannot confirm that the model is public
+        Files.writeString(disk.resolve("local.conf"), "steel.access.hub-models = [\"" + model + "\"]\n");
+        Path log = folder.resolve("node.log");
+        String arguments = "node --join steel-certs/node-1.join --dir node --config local.conf --workers 1 --https";
+        Process node = on(NODE, Map.of(), (Object[]) arguments.split(" "))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        await("the node serves")
+                .atMost(DEADLINE)
+                .until(() -> !node.isAlive() || Files.readString(log).contains("Token"));
+        assertThat(node.isAlive()).as(Files.readString(log)).isTrue();
+        Files.copy(disk.resolve("node/ca.pem"), lab.folder(LAPTOP).resolve("ca.pem"));
+        String token = finish(on(NODE, Map.of(), "token", "create", "--role", "submitter", "--name", "ada"));
+        return Map.of(
+                "STEEL_CLUSTER", "https://" + lab.address(NODE) + ":7600", "STEEL_CA", "ca.pem", "STEEL_TOKEN", token);
+    }
+
+    private ProcessBuilder on(int machine, Map<String, String> environment, Object... arguments) {
+        ProcessBuilder command = SteelProcess.builder(FLAGS, List.of(arguments));
+        Path disk = lab.folder(machine);
+        command.environment().putAll(environment);
+        command.environment().put("XDG_CONFIG_HOME", disk.resolve("config").toString());
+        command.environment().put("HF_HUB_CACHE", disk.resolve("hub").toString());
+        command.environment().put("HF_HUB_OFFLINE", "1");
+        return lab.on(machine, command);
+    }
+
+    /** Runs a command, which must succeed, and returns its standard output. */
+    private String finish(ProcessBuilder command) throws IOException, InterruptedException {
+        Path out = folder.resolve("stdout");
+        Path err = folder.resolve("stderr");
+        Process process =
+                command.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
+        try {
+            boolean ended = process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+            assertThat(ended && process.exitValue() == 0)
+                    .as("%s", Files.readString(err))
+                    .isTrue();
+            return Files.readString(out).strip();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}
