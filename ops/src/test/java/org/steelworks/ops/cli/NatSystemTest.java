@@ -31,7 +31,7 @@ class NatSystemTest {
             table ip nat {
               chain inbound {
                 type nat hook prerouting priority -100
-                ip saddr != 192.168.$1.2 ip daddr $2 tcp dport { 7600, 7701 } dnat to 192.168.$1.2
+                ip saddr != 192.168.$1.2 ip daddr $2 tcp dport { 7600, 7701, 7801 } dnat to 192.168.$1.2
                 ip saddr != 192.168.$1.2 ip daddr $2 udp dport 7710-7711 dnat to 192.168.$1.2
               }
               chain outbound {
