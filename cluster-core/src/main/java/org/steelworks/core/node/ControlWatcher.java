@@ -22,7 +22,8 @@ final class ControlWatcher {
             cluster.subscriptions().tell(Subscribe.create(context.getSelf(), MemberEvent.class));
             return Behaviors.receive(MemberEvent.class)
                     .onMessage(MemberRemoved.class, removed -> {
-                        if (!removed.member().hasRole("control") || hasControl(cluster, removed.member())) {
+                        // a node that is itself out of the cluster sees all members removed
+                        if (cluster.isTerminated() || !removed.member().hasRole("control") || hasControl(cluster, removed.member())) {
                             return Behaviors.same();
                         }
                         alone.run();

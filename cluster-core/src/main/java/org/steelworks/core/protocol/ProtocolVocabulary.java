@@ -116,6 +116,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 Activity.class,
                 GenerationPlan.BaseValidation.class,
                 WorkerProtocol.Save.class,
-                WorkerProtocol.Opening.class);
+                WorkerProtocol.Opening.class,
+WorkerProtocol.Reattach.class,
+SlotProtocol.ExpelIfSilent.class);
     }
 }

@@ -28,6 +28,9 @@ public final class SlotProtocol {
     /** Kill the process and start it again. */
     public record Expel(Member member, String reason) implements ToSlot {}
 
+    /** The same, unless the slot still hears the process: then the network was at fault, and the process keeps its state. */
+    public record ExpelIfSilent(Member member, String reason) implements ToSlot {}
+
     /** Serve the run no longer. */
     public record Release(RunId run, String reason) implements ToSlot {}
 

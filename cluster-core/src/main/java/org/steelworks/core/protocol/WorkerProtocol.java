@@ -50,6 +50,9 @@ public final class WorkerProtocol {
     /** The run is over for this worker. */
     public record Leave(RunId run, String reason) implements ToWorker {}
 
+    /** The node has a new actor system: report to {@code node} from now on. Answered by Up. */
+    public record Reattach(ActorRef<FromWorker> node) implements ToWorker {}
+
     /** From a worker process. */
     public sealed interface FromWorker extends WireMessage {}
 

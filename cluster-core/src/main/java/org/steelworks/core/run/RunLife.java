@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.id.WorkerId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -242,7 +243,7 @@ final class RunLife implements CoordinatorPort {
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
         for (Member member : slots.listed(present)) {
-            machine.onExited(member, "its node left the cluster or gave the slot up", nowNs());
+            machine.onMissing(member, "its node left the cluster or gave the slot up", nowNs());
         }
         strangers.listed(present);
         claim();
@@ -262,10 +263,13 @@ final class RunLife implements CoordinatorPort {
             return;
         }
         long now = nowNs();
-        for (ActorRef<ToSlot> slot : slots.toClaim(limit, now)) {
+        Set<WorkerId> holders = machine.possibleHolders();
+        // a slot names its worker only when it is claimed, so any of them may be a missing holder's
+        boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
+        for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
             slot.tell(new SlotProtocol.Claim(assignment.setup(), inbox));
         }
-        for (ActorRef<ToSlot> slot : slots.surplus(limit, now)) {
+        for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
             Member member = slots.memberOf(slot);
             letGo(slot, "the run goes on with fewer workers");
             if (member != null) {
@@ -646,10 +650,19 @@ final class RunLife implements CoordinatorPort {
 
     @Override
     public void expel(Member member, String reason) {
+        expel(member, new SlotProtocol.Expel(member, reason));
+    }
+
+    @Override
+    public void expelIfSilent(Member member, String reason) {
+        expel(member, new SlotProtocol.ExpelIfSilent(member, reason));
+    }
+
+    private void expel(Member member, ToSlot order) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
             slots.exited(member, nowNs());
-            slot.tell(new SlotProtocol.Expel(member, reason));
+            slot.tell(order);
         }
     }
 

@@ -111,19 +111,27 @@ final class SlotTable {
         return claims;
     }
 
-    /** Slots that serve the run beyond {@code limit}: those without a member first, then the last ones. */
-    List<ActorRef<ToSlot>> surplus(int limit, long nowNs) {
+    /**
+     * Slots that serve the run beyond {@code limit}: those without a member first, then the last ones.
+     *
+     * @param holders workers whose state the run may need; they are never surplus
+     */
+    List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
         List<Slot> held = new ArrayList<>(
                 inOrder().stream().filter(slot -> slot.claim == Claim.HELD).toList());
         long counting = held.stream().filter(slot -> slot.counts(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
+        int seated = (int) held.stream()
+                .filter(slot -> holders.contains(slot.worker) && slot.counts(nowNs))
+                .count();
+        held.removeIf(slot -> holders.contains(slot.worker));
         if (counting >= limit) {
             held.stream().filter(slot -> !slot.counts(nowNs)).forEach(slot -> surplus.add(slot.ref));
         }
         held.removeIf(slot -> !slot.counts(nowNs));
         held.sort(Comparator.<Slot>comparingInt(slot -> slot.member == null ? 1 : 0)
                 .thenComparing(slot -> slot.worker));
-        for (int i = limit; i < held.size(); i++) {
+        for (int i = Math.max(0, limit - seated); i < held.size(); i++) {
             surplus.add(held.get(i).ref);
         }
         return surplus;
@@ -193,6 +201,11 @@ final class SlotTable {
         Slot slot = slots.get(ref);
         if (slot.member != null && !slot.member.equals(member)) {
             endpoints.remove(slot.member);
+        }
+        Slot before = find(member);
+        if (before != null) {
+            // its node has a new actor system, and the old one may still be listed
+            before.member = null;
         }
         slot.member = member;
         endpoints.put(member, endpoint);

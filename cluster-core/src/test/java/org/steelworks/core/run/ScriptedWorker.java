@@ -147,6 +147,7 @@ final class ScriptedWorker {
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
                 .onMessage(SlotProtocol.Deliver.class, this::onDeliver)
                 .onMessage(SlotProtocol.Expel.class, expel -> onDie())
+                .onMessage(SlotProtocol.ExpelIfSilent.class, expel -> onDie())
                 .onMessage(SlotProtocol.Release.class, this::onRelease)
                 .onMessage(Advance.class, this::onAdvance)
                 .onMessage(Die.class, die -> onDie())

@@ -79,7 +79,7 @@ class SlotTableTest {
         assertThat(slots.toClaim(1, 29 * S)).isEmpty();
         assertThat(slots.toClaim(1, 30 * S)).containsExactly(b);
         serves(b, 1, 31 * S);
-        assertThat(slots.surplus(1, 31 * S))
+        assertThat(slots.surplus(1, Set.of(), 31 * S))
                 .as("let go once the spare is there")
                 .containsExactly(a);
     }
@@ -91,9 +91,9 @@ class SlotTableTest {
         serves(a, 0, S);
         assertThat(slots.claimed(b, worker(1), S)).isTrue();
 
-        assertThat(slots.surplus(3, 2 * S)).isEmpty();
-        assertThat(slots.surplus(2, 2 * S)).containsExactly(b);
-        assertThat(slots.surplus(1, 2 * S)).containsExactly(c, b);
+        assertThat(slots.surplus(3, Set.of(), 2 * S)).isEmpty();
+        assertThat(slots.surplus(2, Set.of(), 2 * S)).containsExactly(b);
+        assertThat(slots.surplus(1, Set.of(), 2 * S)).containsExactly(c, b);
     }
 
     @Test

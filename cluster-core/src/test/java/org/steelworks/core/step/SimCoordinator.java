@@ -401,6 +401,19 @@ final class SimCoordinator implements CoordinatorPort {
         kill(member);
     }
 
+    /** A worker that is only cut off, or wakes up in time, returns with the state that it had. */
+    @Override
+    public void expelIfSilent(Member member, String reason) {
+        expelled.add(member);
+        present.remove(member);
+        SimWorker worker = world.workers.get(member.worker().slot());
+        world.in(2_000 * MS, () -> {
+            if (worker.hangs()) {
+                kill(member);
+            }
+        });
+    }
+
     private void kill(Member member) {
         SimWorker worker = world.workers.get(member.worker().slot());
         world.in(MS, () -> {

@@ -255,6 +255,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
+    public void expelIfSilent(Member member, String reason) {
+        expel(member, reason);
+    }
+
+    @Override
     public void expel(Member member, String reason) {
         failure = member + " was expelled: " + reason;
     }

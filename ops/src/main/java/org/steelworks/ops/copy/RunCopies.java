@@ -59,14 +59,15 @@ public final class RunCopies {
     private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
 
     /**
-     * Copies of an earlier life are deleted: they may be unfinished.
-     *
      * @param dir folder that is for copies alone
+     * @param inUse whether workers of the node's previous actor system still use its contents; otherwise they are deleted
      */
-    public RunCopies(ActorSystem<?> system, Path dir) throws IOException {
+    public RunCopies(ActorSystem<?> system, Path dir, boolean inUse) throws IOException {
         this.system = system;
         this.dir = dir;
-        delete(dir);
+        if (!inUse) {
+            delete(dir);
+        }
     }
 
     /** What a worker of this node is told of the run: folders of its own. */

@@ -40,6 +40,11 @@ final class SlotClaim {
         if (setup == null || serves(wanted.setup().run())) {
             return Answer.TAKE;
         }
+        if (coordinator == null && !orphan) {
+            // while the node was outside the cluster, the run's coordinator had no chance to claim the slot again
+            orphan = true;
+            orphanNs = nowNs;
+        }
         return orphan && nowNs - orphanNs >= ORPHAN_NS ? Answer.TAKE_OVER : Answer.BUSY;
     }
 
@@ -51,6 +56,19 @@ final class SlotClaim {
         coordinator = wanted.coordinator();
         orphan = false;
         coordinator.tell(new SlotProtocol.Claimed(worker, slot));
+    }
+
+    /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */
+    void resume(RunSetup kept, boolean keptElsewhere) {
+        setup = kept;
+        elsewhere = keptElsewhere;
+    }
+
+    /** Whether the slot's process was kept for a run of this name that had another setup. */
+    boolean isOutdatedBy(RunSetup wanted) {
+        return coordinator == null
+                && serves(wanted.run())
+                && !setup.equals(wanted);
     }
 
     void refuse(SlotProtocol.Claim wanted) {
@@ -103,7 +121,7 @@ final class SlotClaim {
         return setup != null && elsewhere;
     }
 
-    /** Who speaks for the run, or null where it serves none. */
+    /** Who speaks for the run, or null where it serves none or the run has not claimed it again. */
     ActorRef<SlotProtocol.FromSlot> coordinator() {
         return coordinator;
     }

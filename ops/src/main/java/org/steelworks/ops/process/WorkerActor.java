@@ -38,7 +38,8 @@ import org.steelworks.ops.copy.RunCopies;
  * FAILED when it keeps ending alike before it is up; then the slot leaves the receptionist until a {@link Restart}, or
  * until one of the tries that follow now and then is up.
  *
- * <p>Starting a process blocks shortly: spawn on the blocking dispatcher. Its end kills the process, as does its restart.
+ * <p>Starting a process blocks shortly: spawn on the blocking dispatcher. When the actor ends, it leaves a process that is
+ * up to its successor ({@link KeptWorkers}). A restart of the actor kills the process.
  */
 public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** A process that is not up so long after its start is killed; on a busy machine the start takes a minute. */
@@ -47,6 +48,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     static final Duration OFFER_WITHIN = Duration.ofMinutes(2);
 
     private static final Duration ENTER_AGAIN = Duration.ofSeconds(1);
+    /** A live process sends several messages a second. */
+    private static final Duration SIGN_OF_LIFE_WITHIN = Duration.ofSeconds(2);
+
+    private static final Duration REATTACH_AGAIN = Duration.ofMillis(250);
+    private static final String SILENT_TIMER = "silent";
+    private static final String REATTACH_TIMER = "reattach";
     private static final String UP_TIMER = "up";
     private static final String START_TIMER = "start";
     private static final String ENTER_TIMER = "enter";
@@ -73,6 +80,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private record NotUp(long incarnation) implements Command {}
 
+    private record ReattachAgain() implements Command {}
+
     private record EnterAgain() implements Command {}
 
     private record Fetched(Base base, Throwable failure) implements Command {}
@@ -89,6 +98,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
+    private final KeptWorkers kept;
     private final RunCopies copies;
     private final WorkerId worker;
     private final RestartSchedule schedule;
@@ -101,6 +111,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final MemoryKills memoryKills = new MemoryKills();
     private WorkerProcess process;
     private ActorRef<WorkerProtocol.ToWorker> up;
+    /** Serialized path of the process's actor, or null until the process has first been up. */
+    private String processActor;
+
     private SlotStatus.State state = SlotStatus.State.STARTING;
     private RestartSchedule.History history = RestartSchedule.History.NONE;
     private long incarnation;
@@ -133,6 +146,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     static Behavior<Command> create(
             WorkerSettings settings,
             WorkerStreams streams,
+            KeptWorkers kept,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -140,13 +154,14 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             Clock clock,
             Reports reports) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers ->
-                new WorkerActor(context, settings, streams, copies, slot, drained, schedule, clock, reports, timers)));
+                new WorkerActor(context, settings, streams, kept, copies, slot, drained, schedule, clock, reports, timers)));
     }
 
     private WorkerActor(
             ActorContext<Command> context,
             WorkerSettings settings,
             WorkerStreams streams,
+            KeptWorkers kept,
             RunCopies copies,
             int slot,
             boolean drained,
@@ -157,6 +172,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         super(context);
         this.settings = settings;
         this.streams = streams;
+        this.kept = kept;
         this.copies = copies;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
@@ -168,7 +184,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.inbox = context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.claim = new SlotClaim(worker, this.slot, settings.runsLeave());
         register();
-        start();
+        KeptWorkers.Kept before = kept.take(slot);
+        if (before == null) {
+            start();
+        } else {
+            adopt(before);
+        }
     }
 
     private static <T> Behavior<T> forwarding(ActorRef<Command> to, Function<T, Command> wrap) {
@@ -186,6 +207,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(Ended.class, this::onEnded)
                 .onMessage(Start.class, this::onStart)
                 .onMessage(NotUp.class, this::onNotUp)
+                .onMessage(ReattachAgain.class, again -> reattach())
                 .onMessage(EnterAgain.class, this::onEnterAgain)
                 .onMessage(Fetched.class, this::onFetched)
                 .onMessage(Sent.class, this::onSent)
@@ -193,7 +215,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(Kill.class, this::onKill)
                 .onMessage(Restart.class, this::onRestart)
                 .onMessage(Drain.class, this::onDrain)
-                .onSignal(PostStop.class, stop -> endProcess())
+                .onSignal(PostStop.class, stop -> keepProcess())
                 .onSignal(PreRestart.class, restart -> endProcess())
                 .build();
     }
@@ -229,11 +251,41 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return;
         }
         starts++;
+        watchProcess();
+        getContext().getLog().info("worker {} starts as pid {}, incarnation {}", worker, process.pid(), incarnation);
+        to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.STARTING);
+    }
+
+    private void watchProcess() {
         long of = incarnation;
         getContext().pipeToSelf(process.ended(), (code, failure) -> new Ended(of, failure == null ? code : -1));
         timers.startSingleTimer(UP_TIMER, new NotUp(of), UP_WITHIN);
-        getContext().getLog().info("worker {} starts as pid {}, incarnation {}", worker, process.pid(), of);
-        to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.STARTING);
+    }
+
+    private void adopt(KeptWorkers.Kept before) {
+        process = before.process();
+        processActor = before.actor();
+        incarnation = process.incarnation();
+        starts = before.starts();
+        claim.resume(before.setup(), before.elsewhere());
+        if (claim.isFromElsewhere()) {
+            copies.enters(claim.run(), worker);
+        }
+        watchProcess();
+        getContext().getLog().info("worker {} keeps pid {} and its state", worker, process.pid());
+        timers.startTimerWithFixedDelay(REATTACH_TIMER, new ReattachAgain(), Duration.ZERO, REATTACH_AGAIN);
+        changed();
+    }
+
+    private Behavior<Command> reattach() {
+        if (up != null || processActor == null) {
+            timers.cancel(REATTACH_TIMER);
+        } else {
+            ActorRefResolver.get(getContext().getSystem())
+                    .<WorkerProtocol.ToWorker>resolveActorRef(processActor)
+                    .tell(new WorkerProtocol.Reattach(inbox));
+        }
+        return this;
     }
 
     private Behavior<Command> onStart(Start start) {
@@ -262,7 +314,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
         timers.cancel(UP_TIMER);
         timers.cancel(ENTER_TIMER);
-        boolean wasUp = up != null;
+        timers.cancel(SILENT_TIMER);
+        boolean wasUp = processActor != null;
         String how = process.describe(ended.exitCode());
         String why = killedBecause.isEmpty() ? how : how + ": " + killedBecause;
         long life = process.lifeMs(System.nanoTime());
@@ -270,6 +323,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         String refusal = starved ? memoryKills.refusal(claim.run(), life) : "";
         process = null;
         up = null;
+        processActor = null;
         boolean crashed = killedBecause.isEmpty() && WorkerProcess.byItself(ended.exitCode());
         claim.exited(ended.incarnation(), "its process " + why, crashed);
         if (!refusal.isEmpty()) {
@@ -332,12 +386,25 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         if (drained) {
             deregister();
             if (claim.run() != null) {
-                leave("node " + worker.node() + " is drained");
+                String why = "node " + worker.node() + " is drained";
+                // the run must not wait for state that the process gives up
+                claim.exited(incarnation, why, false);
+                leave(why);
             }
         } else if (!givenUp) {
             register();
         }
         changed();
+        return this;
+    }
+
+    private Behavior<Command> keepProcess() {
+        if (processActor == null || !killedBecause.isEmpty()) {
+            return endProcess();
+        }
+        kept.keep(
+                worker.slot(),
+                new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.isFromElsewhere()));
         return this;
     }
 
@@ -365,6 +432,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             getContext().getLog().debug("worker {}: a message of {} is dropped, it is gone", worker, member);
             return this;
         }
+        timers.cancel(SILENT_TIMER);
         if (said.message() instanceof WorkerProtocol.Opening still) {
             enteredNs = still.progress().equals(opening) ? enteredNs : System.nanoTime();
             opening = still.progress();
@@ -429,6 +497,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return;
         }
         up = now.worker();
+        processActor = ActorRefResolver.get(getContext().getSystem()).toSerializationFormat(up);
         timers.cancel(UP_TIMER);
         back();
         enterRun();
@@ -478,6 +547,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         } else if (message instanceof SlotProtocol.Expel expel) {
             if (expel.member().incarnation() == incarnation) {
                 kill(expel.reason());
+            }
+        } else if (message instanceof SlotProtocol.ExpelIfSilent expel) {
+            if (process != null && expel.member().incarnation() == incarnation) {
+                timers.startSingleTimer(SILENT_TIMER, new Kill(expel.reason()), SIGN_OF_LIFE_WITHIN);
             }
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
             if (release.reason().equals(linkTrouble)) {
@@ -548,6 +621,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
         if (answer == SlotClaim.Answer.TAKE_OVER) {
             leave("run " + wanted.setup().run() + " takes the slot, its coordinator is gone for long");
+        } else if (claim.isOutdatedBy(wanted.setup())) {
+            leave("the recipe of run " + claim.run() + " has changed");
         }
         ActorRef<SlotProtocol.FromSlot> before = claim.coordinator();
         if (before != null && !before.equals(wanted.coordinator())) {
@@ -566,10 +641,16 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void leave(String reason) {
         timers.cancel(ENTER_TIMER);
+        timers.cancel(SILENT_TIMER);
         if (up != null) {
             up.tell(new WorkerProtocol.Leave(claim.run(), reason));
+        } else if (processActor != null) {
+            // a kept process that has not answered yet cannot be told to drop its state
+            kill(reason);
         }
-        getContext().unwatch(claim.coordinator());
+        if (claim.coordinator() != null) {
+            getContext().unwatch(claim.coordinator());
+        }
         copies.leaves(claim.run(), worker);
         generation = 0;
         step = 0;

@@ -25,7 +25,7 @@ import org.steelworks.ops.copy.RunCopies;
 
 /**
  * Owns the worker slots of a node: waits until the processes of an earlier life of the node are gone, then starts one
- * {@link WorkerActor} per slot. Its end ends all of them and their processes.
+ * {@link WorkerActor} per slot. Its end ends all of them; their processes wait in {@link KeptWorkers}.
  *
  * <p>Writes the pid file: spawn on the blocking dispatcher.
  */
@@ -60,6 +60,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
+    private final KeptWorkers kept;
     private final RestartSchedule schedule;
     private final Clock clock;
     private final Consumer<SlotStatus> watcher;
@@ -76,28 +77,29 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
      * The node's worker slots.
      *
      * @param streams of the node's media driver
+     * @param kept processes of the node's previous actor system, and those of this one after its end
      * @param clock wall clock: incarnations grow with it, over restarts of the node too
      * @param watcher hears of every change on the supervisor's thread; must return at once
      */
     public static Behavior<Command> create(
-            WorkerSettings settings, WorkerStreams streams, Clock clock, Consumer<SlotStatus> watcher) {
-        return create(settings, streams, RestartSchedule.DEFAULT, clock, watcher);
+            WorkerSettings settings, WorkerStreams streams, KeptWorkers kept, Clock clock, Consumer<SlotStatus> watcher) {
+        return create(settings, streams, kept, RestartSchedule.DEFAULT, clock, watcher);
     }
 
     static Behavior<Command> create(
             WorkerSettings settings,
-            WorkerStreams streams,
+            WorkerStreams streams, KeptWorkers kept,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> watcher) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new WorkerSupervisor(context, settings, streams, schedule, clock, watcher, timers)));
+                timers -> new WorkerSupervisor(context, settings, streams, kept, schedule, clock, watcher, timers)));
     }
 
     private WorkerSupervisor(
             ActorContext<Command> context,
             WorkerSettings settings,
-            WorkerStreams streams,
+            WorkerStreams streams, KeptWorkers kept,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> watcher,
@@ -106,13 +108,14 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         super(context);
         this.settings = settings;
         this.streams = streams;
+        this.kept = kept;
         this.schedule = schedule;
         this.clock = clock;
         this.watcher = watcher;
         this.timers = timers;
         this.pids = new PidFile(settings.dir());
-        this.old.addAll(pids.alive());
-        this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"));
+        pids.alive().stream().filter(process -> !kept.has(process.pid())).forEach(old::add);
+        this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), kept.anyInRun());
         this.mark = new DrainMark(settings.dir());
         this.drained = mark.isSet();
         ActorRef<WorkerControl.Wish> wishes = context.messageAdapter(WorkerControl.Wish.class, Wished::new);
@@ -169,6 +172,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         Behavior<WorkerActor.Command> worker = Behaviors.supervise(WorkerActor.create(
                         settings,
                         streams,
+ kept,
                         copies,
                         slot,
                         drained,

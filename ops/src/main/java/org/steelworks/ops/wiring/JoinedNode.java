@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.UncheckedIOException;
@@ -35,8 +36,10 @@ public final class JoinedNode implements AutoCloseable {
 
     private final Node node;
     private final NodeFeed feed;
+    private final KeptWorkers kept;
 
-    private JoinedNode(Node node, NodeFeed feed) {
+    private JoinedNode(Node node, NodeFeed feed, KeptWorkers kept) {
+        this.kept = kept;
         this.node = node;
         this.feed = feed;
     }
@@ -54,8 +57,9 @@ public final class JoinedNode implements AutoCloseable {
             feed = NodeFeed.start(all, settings, slots(all, settings));
             NodeFeed started = feed;
             WorkerStreams streams = new WorkerStreams();
+KeptWorkers kept = new KeptWorkers();
             return new JoinedNode(
-                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, incarnation)), feed);
+                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, kept, incarnation)), feed, kept);
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
             if (feed != null) {
                 feed.close();
@@ -69,7 +73,7 @@ public final class JoinedNode implements AutoCloseable {
     }
 
     private static Behavior<Void> guardian(
-            Config config, NodeSettings settings, NodeFeed feed, WorkerStreams streams, int incarnation) {
+            Config config, NodeSettings settings, NodeFeed feed, WorkerStreams streams, KeptWorkers kept, int incarnation) {
         return Behaviors.setup(context -> {
             Clock clock = Clock.systemUTC();
             ActorHealth health = new ActorHealth(settings.name(), clock);
@@ -89,7 +93,7 @@ public final class JoinedNode implements AutoCloseable {
                 Behavior<WorkerSupervisor.Command> workers = health.watched(
                         WorkerSupervisor.Command.class,
                         "worker supervisor",
-                        supervisor(config, settings, feed, streams, clock, post, incarnation));
+                        supervisor(config, settings, feed, streams, kept, clock, post, incarnation));
                 Props props = DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX);
                 if (refusal(settings).isEmpty()) {
                     context.spawn(workers, "workers", props);
@@ -106,7 +110,7 @@ public final class JoinedNode implements AutoCloseable {
             Config config,
             NodeSettings settings,
             NodeFeed feed,
-            WorkerStreams streams,
+            WorkerStreams streams, KeptWorkers kept,
             Clock clock,
             ActorRef<BoardPost.Command> post,
             int incarnation) {
@@ -118,7 +122,7 @@ public final class JoinedNode implements AutoCloseable {
                 slots(config, settings),
                 config.getInt("steel.worker.threads"),
                 incarnation);
-        return WorkerSupervisor.create(workers, streams, clock, news::slot);
+        return WorkerSupervisor.create(workers, streams, kept, clock, news::slot);
     }
 
     private static String refusal(NodeSettings settings) {
@@ -165,6 +169,7 @@ public final class JoinedNode implements AutoCloseable {
     @Override
     public void close() {
         node.close();
+        kept.close();
         feed.close();
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -78,6 +79,7 @@ public final class LocalNode implements AutoCloseable {
 
     private final NodeFeed feed;
     private final Node node;
+    private final KeptWorkers kept;
     private final Tokens tokens;
     private final SlotBook slots;
     private final AtomicReference<Started> started;
@@ -89,9 +91,10 @@ public final class LocalNode implements AutoCloseable {
             ActorRef<WorkerSupervisor.Command> workers,
             List<HttpServer> http) {}
 
-    private LocalNode(NodeFeed feed, Node node, Tokens tokens, SlotBook slots, AtomicReference<Started> started) {
+    private LocalNode(NodeFeed feed, Node node, KeptWorkers kept, Tokens tokens, SlotBook slots, AtomicReference<Started> started) {
         this.feed = feed;
         this.node = node;
+        this.kept = kept;
         this.tokens = tokens;
         this.slots = slots;
         this.started = started;
@@ -136,21 +139,25 @@ public final class LocalNode implements AutoCloseable {
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
         SlotBook slots = new SlotBook(options.slots());
+        KeptWorkers kept = new KeptWorkers();
+        opened.push(kept);
         NodeGuardian guardian = new NodeGuardian(
                 options,
                 config,
                 settings,
                 feed,
                 tokens,
-                new WorkerStreams(),
+                new WorkerStreams(), kept,
                 slots,
                 new AtomicBoolean(options.holdsJobs()),
                 ready,
                 started);
         Node node = Node.start(settings, guardian::behavior);
         opened.push(node);
+        // a node that the cluster refuses ends without being closed
+        var unused = node.closed().thenRun(kept::close);
         ready.get(START.toMillis(), TimeUnit.MILLISECONDS);
-        return new LocalNode(feed, node, tokens, slots, started);
+        return new LocalNode(feed, node, kept, tokens, slots, started);
     }
 
     private static NodeFailure closed(Deque<AutoCloseable> opened, NodeFailure failure) {
@@ -253,6 +260,7 @@ public final class LocalNode implements AutoCloseable {
     public void close() {
         suspend(LOG::info);
         node.close();
+        kept.close();
         feed.close();
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -59,6 +60,7 @@ record NodeGuardian(
         NodeFeed feed,
         Tokens tokens,
         WorkerStreams streams,
+ KeptWorkers kept,
         SlotBook slots,
         AtomicBoolean holdsJobs,
         CompletableFuture<LocalNode.Started> ready,
@@ -108,7 +110,7 @@ record NodeGuardian(
                 health.watched(
                         WorkerSupervisor.Command.class,
                         "worker supervisor",
-                        WorkerSupervisor.create(workers(incarnation), streams, clock, status -> {
+                        WorkerSupervisor.create(workers(incarnation), streams, kept, clock, status -> {
                             slots.changed(status);
                             news.slot(status);
                         })),

@@ -1,5 +1,6 @@
 package org.steelworks.ops.wiring;
 
+import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -84,13 +85,20 @@ public final class WorkerMain {
 
     private static org.apache.pekko.actor.typed.Behavior<WorkerProtocol.ToWorker> control(
             WorkerOptions options, Config config, ActorRef<WorkerProtocol.ToWorker> self, ActorSystem<?> system) {
-        ActorRef<WorkerProtocol.FromWorker> node = ActorRefResolver.get(system).resolveActorRef(options.nodeActor());
+        AtomicReference<ActorRef<WorkerProtocol.FromWorker>> node =
+                new AtomicReference<>(ActorRefResolver.get(system).resolveActorRef(options.nodeActor()));
         Consumer<Throwable> fatal = WorkerMain::fail;
         WorkerEngine engine = new WorkerEngine(
-                options.settings(), AeronSettings.from(config), options.aeron(), new Parts(), node::tell, fatal);
-        node.tell(new WorkerProtocol.Up(self, ProcessHandle.current().pid()));
+                options.settings(), AeronSettings.from(config), options.aeron(), new Parts(), said -> node.get().tell(said), fatal);
+        WorkerProtocol.Up up = new WorkerProtocol.Up(self, ProcessHandle.current().pid());
+        node.get().tell(up);
         system.scheduler().scheduleWithFixedDelay(COUNT_EVERY, COUNT_EVERY, engine::count, system.executionContext());
         return Behaviors.receive(WorkerProtocol.ToWorker.class)
+                .onMessage(WorkerProtocol.Reattach.class, reattach -> {
+                    node.set(reattach.node());
+                    reattach.node().tell(up);
+                    return Behaviors.same();
+                })
                 .onAnyMessage(message -> {
                     engine.hear(message);
                     return Behaviors.same();

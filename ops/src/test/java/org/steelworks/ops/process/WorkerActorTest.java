@@ -1,5 +1,6 @@
 package org.steelworks.ops.process;
 
+import org.steelworks.core.progress.Progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -48,6 +49,7 @@ class WorkerActorTest {
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<SlotStatus> history = new ConcurrentLinkedQueue<>();
     private final List<Process> started = new ArrayList<>();
+    private final KeptWorkers kept = new KeptWorkers();
     private ActorTestKit kit;
     private ActorRef<WorkerSupervisor.Command> supervisor;
     private TestProbe<SlotProtocol.FromSlot> coordinator;
@@ -87,7 +89,7 @@ class WorkerActorTest {
                 WaitingWorker.class.getName(),
                 List.of(flags));
         supervisor = kit.spawn(
-                WorkerSupervisor.create(settings, new WorkerStreams(), schedule, Clock.systemUTC(), status -> {
+                WorkerSupervisor.create(settings, new WorkerStreams(), kept, schedule, Clock.systemUTC(), status -> {
                     slots.put(status.worker().slot(), status);
                     history.add(status);
                 }));
@@ -322,6 +324,7 @@ class WorkerActorTest {
                         : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore());
         await().atMost(DEADLINE).until(() -> listed().isEmpty());
         kit.stop(supervisor, DEADLINE);
+        kept.close();
         history.clear();
         supervise();
         up();
@@ -345,7 +348,7 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldEndTheProcessWithTheSupervisor() {
+    void shouldEndAProcessThatIsNotUpWithTheSupervisor() {
         supervise();
         long pid = awaitStart(0).pid();
         assertThat(ProcessHandle.of(pid)).isPresent();
@@ -355,6 +358,58 @@ class WorkerActorTest {
         await().atMost(DEADLINE)
                 .until(() ->
                         ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isEmpty());
+    }
+
+    @Test
+    void shouldHandALiveProcessAndItsRunToTheNextSupervisor() {
+        supervise();
+        SlotStatus first = up();
+        awaitState(SlotStatus.State.IDLE);
+        claim("run-1", coordinator);
+        coordinator.receiveMessage(DEADLINE);
+        kit.stop(supervisor, DEADLINE);
+        await().atMost(DEADLINE).until(() -> listed().isEmpty());
+        slots.clear();
+
+        supervise();
+        WorkerProtocol.Reattach reattach = (WorkerProtocol.Reattach) await().atMost(DEADLINE)
+                .until(() -> process.receiveMessage(DEADLINE), WorkerProtocol.Reattach.class::isInstance);
+        reattach.node().tell(new WorkerProtocol.Up(process.getRef(), first.pid()));
+
+        SlotStatus again = awaitState(SlotStatus.State.IN_RUN);
+        assertThat(again.pid()).isEqualTo(first.pid());
+        assertThat(again.incarnation()).isEqualTo(first.incarnation());
+        claim("run-2", coordinator);
+        assertThat(coordinator.receiveMessage(DEADLINE)).isInstanceOf(SlotProtocol.Busy.class);
+        claim("run-1", coordinator);
+        assertThat(coordinator.receiveMessage(DEADLINE)).isInstanceOf(SlotProtocol.Claimed.class);
+
+        kit.stop(supervisor, DEADLINE);
+        ProcessHandle handle = ProcessHandle.of(first.pid()).orElseThrow();
+        kept.close();
+        assertThat(handle.onExit()).succeedsWithin(DEADLINE);
+    }
+
+    @Test
+    void shouldKillASuspectedProcessOnlyIfItIsSilent() {
+        supervise();
+        SlotStatus first = up();
+        awaitState(SlotStatus.State.IDLE);
+        claim("run-1", coordinator);
+        coordinator.receiveMessage(DEADLINE);
+        Member member = new Member(WORKER, first.incarnation());
+        ActorRef<WorkerProtocol.FromWorker> inbox = inbox(first.incarnation());
+        ProcessHandle handle = ProcessHandle.of(first.pid()).orElseThrow();
+
+        slot().tell(new SlotProtocol.ExpelIfSilent(member, "cut off"));
+        await().during(Duration.ofSeconds(3)).atMost(DEADLINE).until(() -> {
+            inbox.tell(new WorkerProtocol.Opening(member, Progress.NONE));
+            return handle.isAlive();
+        });
+        slot().tell(new SlotProtocol.ExpelIfSilent(member, "no heartbeat"));
+
+        assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE)).reason())
+                .endsWith("no heartbeat");
     }
 
     private SlotStatus awaitFailure(String part) {

@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+import java.util.stream.Collectors;
+import org.steelworks.core.id.WorkerId;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -37,7 +39,7 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * <p>Legal transitions: WAITING → STOPPING (enough workers, or a loss) → FINDING_BASE (no holder of some bucket) →
  * JOURNALING → FORMING (plan sent) → RUNNING (all ready) → ENDING (all finished the last step) → ENDED. A loss, a
  * joiner, a stop or a step that does not end leads from any of the middle ones back to STOPPING. Everything sent is
- * sent again until answered; answers to older generations are dropped.
+ * sent again until answered. STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. Answers to older generations are dropped.
  */
 public final class CoordinatorMachine {
     /** Phases of a run. */
@@ -101,6 +103,11 @@ public final class CoordinatorMachine {
     private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
 
     private final Set<Member> residents = new HashSet<>();
+    private final MissingHolders missing = new MissingHolders();
+    /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
+    private boolean awaitsHolders;
+    /** State from generations up to this one belongs to an earlier chapter. */
+    private long closedGeneration;
     /** Members of the newest generation that get state while training goes on. */
     private final Set<Member> settling = new HashSet<>();
 
@@ -210,6 +217,7 @@ public final class CoordinatorMachine {
         ending = stopWasRequested ? STOPPED : "";
         skipStep = journalled.skipStep();
         recovering = true;
+        journalled.generation().members().forEach(missing::add);
         reason = "the coordinator restarted";
     }
 
@@ -266,6 +274,8 @@ public final class CoordinatorMachine {
             throw new IllegalStateException("a chapter cannot begin while the run is " + phase + " with " + registered);
         }
         history.forgetBehind(step);
+        missing.clear();
+        closedGeneration = number;
         unvalidated = -1;
         skipStep = -1;
         nonFinite.forget();
@@ -293,6 +303,9 @@ public final class CoordinatorMachine {
                 onExited(older, "its worker started again", nowNs);
             }
         }
+        if (missing.resolve(member)) {
+            awaitsHolders = false;
+        }
         if (!registered.add(member)) {
             liveness.heard(member);
             return;
@@ -300,7 +313,7 @@ public final class CoordinatorMachine {
         liveness.add(member);
         port.event(notice(Type.JOINED, member, "registered with the run"));
         if (phase == Phase.WAITING) {
-            if (plan != null && inGeneration == number && plan.generation().indexOf(member) >= 0) {
+            if (recovering && inGeneration == number && plan.generation().indexOf(member) >= 0) {
                 residents.add(member);
             }
             if (registered.size() == 1) {
@@ -320,7 +333,7 @@ public final class CoordinatorMachine {
     }
 
     private void leaveWaiting(long nowNs) {
-        if (doubt != null) {
+        if (doubt != null || (awaitsHolders && !missing.isEmpty())) {
             return;
         }
         if (plan != null && residents.containsAll(plan.generation().members())) {
@@ -361,6 +374,24 @@ public final class CoordinatorMachine {
         lost(member, why, nowNs);
     }
 
+    /** A worker cannot be reached any more. Its process may be alive, and may register again with its state. */
+    public void onMissing(Member member, String why, long nowNs) {
+        if (registered.contains(member)) {
+            missing.add(member);
+            leftRun(member, why, nowNs);
+        }
+    }
+
+    /** While members are missing and recorded steps are at stake: their workers and those of the newest generation. Else empty. */
+    public Set<WorkerId> possibleHolders() {
+        if (plan == null || missing.isEmpty() || accepted() <= history.published()) {
+            return Set.of();
+        }
+        Set<WorkerId> holders = new HashSet<>(missing.workers());
+        plan.generation().members().forEach(member -> holders.add(member.worker()));
+        return holders;
+    }
+
     /**
      * A worker's process has ended by a fault of its own. Some such ends in a row with no step between, on whichever
      * workers, end the run: the next try would end like them.
@@ -379,6 +410,11 @@ public final class CoordinatorMachine {
     }
 
     private void lost(Member member, String why, long nowNs) {
+        missing.resolve(member);
+        leftRun(member, why, nowNs);
+    }
+
+    private void leftRun(Member member, String why, long nowNs) {
         if (!registered.remove(member)) {
             return;
         }
@@ -459,9 +495,18 @@ public final class CoordinatorMachine {
         return !ending.isEmpty();
     }
 
-    /** For people, why no checkpoint gets onto the disk; empty while they do. */
+    /** For people, why no checkpoint gets onto the disk or which workers the run waits for; otherwise empty. */
     public String trouble() {
+        if (awaitsHolders && !missing.isEmpty()) {
+            return holderWait();
+        }
         return isEnding() && saves.failures() == failuresBeforeEnd ? "" : saves.trouble();
+    }
+
+    private String holderWait() {
+        return "waits up to " + Liveness.seconds(MissingHolders.WAIT_NS) + " s for "
+                + missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", "))
+                + ", which may hold the state of step " + accepted() + "; after that the run rolls back";
     }
 
     // ---- changing the generation
@@ -469,6 +514,7 @@ public final class CoordinatorMachine {
     private void change(String why, long nowNs) {
         reason = why;
         someoneLate = false;
+        awaitsHolders = false;
         joining = "";
         round.begin();
         complaints.clear();
@@ -507,7 +553,11 @@ public final class CoordinatorMachine {
     public void onStopReport(Member member, long stopped, StopReport report, long nowNs) {
         liveness.heard(member);
         if (phase == Phase.STOPPING && stopped == number && round.isAsked(member)) {
-            round.answered(member, data.outdates(report) ? StopReport.empty() : report);
+            if (report.enteredIn() > number || (report.enteredIn() > 0 && report.enteredIn() <= closedGeneration)) {
+                expel(member, "its state is from generation " + report.enteredIn() + " of another history of the run");
+            } else {
+                round.answered(member, data.outdates(report) ? StopReport.empty() : report);
+            }
             closeStopping(nowNs);
         }
     }
@@ -532,12 +582,19 @@ public final class CoordinatorMachine {
         }
     }
 
+    /** A worker that is not heard may only be cut off: its own node decides whether the process has to go. */
     private void expel(Member member, String why) {
+        boolean keepsState = doubt == null && !liveness.allHeard(List.of(member));
         registered.remove(member);
         liveness.remove(member);
         round.forget(member);
         port.event(notice(Type.EXPELLED, member, why));
-        port.expel(member, why);
+        if (keepsState) {
+            missing.add(member);
+            port.expelIfSilent(member, why);
+        } else {
+            port.expel(member, why);
+        }
     }
 
     private void choose(long nowNs) {
@@ -556,8 +613,18 @@ public final class CoordinatorMachine {
             end(history.published(), false);
             return;
         }
-        if (recovery.step() < 0) {
-            reason = reason + "; " + recovery.reason();
+        if (!isEnding() && !missing.isEmpty() && Math.max(recovery.step(), history.published()) < accepted()) {
+            awaitsHolders = true;
+            port.event(RunNotice.of(Type.WAITING, number, "", accepted(), holderWait()));
+            enter(Phase.WAITING, nowNs);
+            return;
+        }
+        // workers that return after a long absence may be further behind than the newest checkpoint
+        boolean outdated = recovery.step() >= 0
+                && recovery.step() < accepted()
+                && answers.stream().noneMatch(said -> said.decided() == recovery.step() && said.enteredIn() >= journalled);
+        if (recovery.step() < 0 || outdated) {
+            reason = reason + "; " + (outdated ? "step " + accepted() + " has no holder any more" : recovery.reason());
             enter(Phase.FINDING_BASE, nowNs);
             port.findBase();
             return;
@@ -835,6 +902,7 @@ public final class CoordinatorMachine {
 
     private void stepsDecided(long through, long nowNs) {
         liveness.stepDecided(plan.generation().members());
+        missing.clear();
         standstill.stepsDecided(through - decided);
         saves.stepsDecided(through - decided);
         repeats.decided(through);
@@ -1072,6 +1140,9 @@ public final class CoordinatorMachine {
         } else {
             liveness.elapsed(elapsedNs);
             standstill.elapsed(elapsedNs);
+            if (awaitsHolders && !registered.isEmpty()) {
+                missing.waited(elapsedNs, registered);
+            }
         }
         if (!failure.isEmpty() && phase != Phase.ENDED) {
             tickFailing(nowNs);

@@ -30,6 +30,9 @@ public interface CoordinatorPort {
     /** Have a worker's node kill and restart its process. */
     void expel(Member member, String reason);
 
+    /** The same for a worker that the coordinator does not hear. If its node still hears it, it keeps its process and its state. */
+    void expelIfSilent(Member member, String reason);
+
     /** Make a plan durable before anybody hears of it; answered by journaled. */
     void journal(GenerationPlan plan);
 

@@ -129,7 +129,7 @@ final class Liveness {
     }
 
     boolean allHeard(Collection<Member> members) {
-        return members.stream().allMatch(member -> workers.get(member).silentNs < RECENT_NS);
+        return members.stream().map(workers::get).allMatch(worker -> worker != null && worker.silentNs < RECENT_NS);
     }
 
     /** What a worker reported last. */

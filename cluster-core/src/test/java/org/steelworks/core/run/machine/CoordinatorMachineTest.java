@@ -61,6 +61,11 @@ class CoordinatorMachineTest {
         }
 
         @Override
+        public void expelIfSilent(Member member, String reason) {
+            said.add("expel if silent " + member.worker().slot());
+        }
+
+        @Override
         public void journal(GenerationPlan plan) {
             journalled = plan;
         }
@@ -264,7 +269,7 @@ class CoordinatorMachineTest {
 
         assertThat(pass(60, member -> member.equals(members.get(0)) ? busy(Activity.LOADING) : null))
                 .isBetween(3.5, 3.75);
-        assertThat(effects.said).contains("expel 1").doesNotContain("expel 0");
+        assertThat(effects.said).contains("expel if silent 1").doesNotContain("expel 0", "expel if silent 0");
     }
 
     @Test
@@ -313,7 +318,7 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
 
         assertThat(pass(60, member -> null)).isBetween(10.0, 10.25);
-        assertThat(effects.said).contains("expel 0", "expel 1");
+        assertThat(effects.said).contains("expel if silent 0", "expel if silent 1");
     }
 
     @Test
@@ -469,7 +474,7 @@ class CoordinatorMachineTest {
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
         assertThat(effects.journalled.data()).isEqualTo(effects.placed);
         assertThat(effects.journalled.generation().members()).isEqualTo(members);
-        assertThat(effects.said).doesNotContain("expel 0", "expel 1");
+        assertThat(effects.said).noneMatch(said -> said.startsWith("expel"));
         machine.onJournaled(2, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
         assertThat(machine.phase()).as("once").isEqualTo(Phase.RUNNING);
@@ -556,7 +561,7 @@ class CoordinatorMachineTest {
         CoordinatorMachine elsewhere = new CoordinatorMachine(settings(2), other, 7, 0);
         elsewhere.data(new DataPlace(5, 40), true);
         members.forEach(member -> elsewhere.onRegistered(member, 0, nowNs));
-        members.forEach(member -> elsewhere.onStopReport(member, 0, at(8, 1), nowNs));
+        members.forEach(member -> elsewhere.onStopReport(member, 0, at(8, 0), nowNs));
         assertThat(other.journalled.base().step())
                 .as("generations of another cluster's journal say nothing of this one's")
                 .isEqualTo(8);
@@ -599,6 +604,76 @@ class CoordinatorMachineTest {
         successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), "the newest checkpoint", nowNs);
         assertThat(later.journalled.reason()).contains("steps 6 to 7 were recorded in files that are gone");
         assertThat(later.journalled.base().step()).isEqualTo(4);
+    }
+
+    private static Member on(String node, long incarnation) {
+        return new Member(new WorkerId(node, 0), incarnation);
+    }
+
+    /** Step 9 is recorded, the only holder is cut off, and a worker with the state of step 4 has stopped. */
+    private void loseTheHolder(Member holder, Member stale) {
+        machine = new CoordinatorMachine(settings(1), effects, 0, 0);
+        run(holder);
+        List<StableStep> steps = LongStream.rangeClosed(1, 9)
+                .mapToObj(step -> StableStep.unmeasured(decision(step)))
+                .toList();
+        machine.onNotice(holder, new StepNotice.Stable(1, 10, steps), nowNs);
+        effects.said.clear();
+        pass(60, member -> null);
+        assertThat(effects.said).containsExactly("expel if silent 0");
+        assertThat(pass(600, member -> null)).as("seconds without any worker").isEqualTo(600);
+        members.set(0, stale);
+        machine.onRegistered(stale, 0, nowNs);
+        stopAt(4, 1);
+        assertThat(machine.phase()).isEqualTo(Phase.WAITING);
+        assertThat(machine.trouble()).contains("120 s for a/w0").contains("step 9");
+    }
+
+    @Test
+    @Faults(35)
+    void shouldWaitForAHolderThatWasCutOffAndLoseNoStep() {
+        loseTheHolder(on("a", 1), on("b", 1));
+        assertThat(pass(100, this::idle)).isEqualTo(100);
+
+        machine.onRegistered(on("a", 1), 1, nowNs);
+        machine.onStopReport(on("b", 1), 1, at(4, 1), nowNs);
+        machine.onStopReport(on("a", 1), 1, at(10, 1), nowNs);
+
+        assertThat(effects.journalled.base().step()).isEqualTo(10);
+        assertThat(effects.journalled.base().source()).isEqualTo(Base.Source.MEMBERS);
+    }
+
+    @Test
+    void shouldRollBackWhenTheHolderStaysAwayForTwoMinutes() {
+        loseTheHolder(on("a", 1), on("b", 1));
+
+        assertThat(pass(600, this::idle)).isEqualTo(120);
+        stopAt(4, 1);
+
+        assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
+    }
+
+    @Test
+    void shouldNotWaitForAHolderWhoseMachineIsBackWithANewProcess() {
+        loseTheHolder(on("a", 1), on("b", 1));
+
+        machine.onRegistered(on("a", 2), 0, nowNs);
+        machine.onStopReport(on("a", 2), 1, StopReport.empty(), nowNs);
+        stopAt(4, 1);
+
+        assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
+    }
+
+    @Test
+    void shouldReplaceAWorkerThatReturnsWithTheStateOfAnotherHistory() {
+        run(member(0, 1), member(1, 1));
+        machine.onDataWaits(nowNs);
+
+        machine.onStopReport(member(1, 1), 1, at(50, 7), nowNs);
+        machine.onStopReport(member(0, 1), 1, at(3, 1), nowNs);
+
+        assertThat(effects.said).contains("expel 1");
+        assertThat(effects.journalled.base().step()).isEqualTo(3);
     }
 
     /** A generation is formed that has nothing but to save its base. */

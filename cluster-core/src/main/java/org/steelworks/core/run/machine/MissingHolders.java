@@ -1,0 +1,60 @@
+package org.steelworks.core.run.machine;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.WorkerId;
+
+/**
+ * Members that the coordinator has lost contact with, and whose processes may still hold the run's newest state. A machine that is cut
+ * off looks exactly like one that is dead, so the run waits a limited time for them before it returns to an older state.
+ */
+final class MissingHolders {
+    /** Covers the removal of a machine from the cluster, the repair of a short outage and the machine's next join. */
+    static final long WAIT_NS = 120_000_000_000L;
+    /** Once a worker of the same node has registered, the node is reachable, and its other workers follow within this time. */
+    static final long NODE_BACK_NS = 5_000_000_000L;
+
+    /** For each of them, the time waited while its node was reachable. */
+    private final Map<Member, Long> nodeBackNs = new TreeMap<>();
+
+    private long waitedNs;
+
+    void add(Member member) {
+        nodeBackNs.put(member, 0L);
+        waitedNs = 0;
+    }
+
+    /** This process has returned or has ended, and so have all earlier ones of its slot. Returns whether one was missing. */
+    boolean resolve(Member member) {
+        return nodeBackNs
+                .keySet()
+                .removeIf(missing ->
+                        missing.worker().equals(member.worker()) && missing.incarnation() <= member.incarnation());
+    }
+
+    /** The run has waited this much longer, with these workers present. */
+    void waited(long ns, Collection<Member> present) {
+        waitedNs += ns;
+        nodeBackNs.replaceAll((missing, backNs) -> present.stream()
+                        .anyMatch(member ->
+                                member.worker().node().equals(missing.worker().node()))
+                ? backNs + ns
+                : backNs);
+        nodeBackNs.values().removeIf(backNs -> backNs >= NODE_BACK_NS || waitedNs >= WAIT_NS);
+    }
+
+    void clear() {
+        nodeBackNs.clear();
+    }
+
+    boolean isEmpty() {
+        return nodeBackNs.isEmpty();
+    }
+
+    List<WorkerId> workers() {
+        return nodeBackNs.keySet().stream().map(Member::worker).toList();
+    }
+}
