@@ -23,7 +23,9 @@ final class ControlWatcher {
             return Behaviors.receive(MemberEvent.class)
                     .onMessage(MemberRemoved.class, removed -> {
                         // a node that is itself out of the cluster sees all members removed
-                        if (cluster.isTerminated() || !removed.member().hasRole("control") || hasControl(cluster, removed.member())) {
+                        if (cluster.isTerminated()
+                                || !removed.member().hasRole("control")
+                                || hasControl(cluster, removed.member())) {
                             return Behaviors.same();
                         }
                         alone.run();

@@ -117,7 +117,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 GenerationPlan.BaseValidation.class,
                 WorkerProtocol.Save.class,
                 WorkerProtocol.Opening.class,
-WorkerProtocol.Reattach.class,
-SlotProtocol.ExpelIfSilent.class);
+                WorkerProtocol.Reattach.class,
+                SlotProtocol.ExpelIfSilent.class);
     }
 }

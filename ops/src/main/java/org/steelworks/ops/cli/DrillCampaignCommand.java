@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Workers are killed and stopped, machines killed, cut off and slowed down, that with the jobs too, and the number"
-                    + " of workers changes. The same seed gives the same faults."
+                    + " of workers changes. With three machines or more, some losses come in bursts that take all worker"
+                    + " machines, 2 to 12 s apart. The same seed gives the same faults."
         })
 final class DrillCampaignCommand implements Callable<Integer> {
     private static final int PATIENCE_S = 180;

@@ -259,7 +259,9 @@ public final class Campaign {
         boolean takes = fault.kind() == FaultKind.KILL_MACHINE
                 || fault.kind() == FaultKind.KILL_CONTROL
                 || fault.kind() == FaultKind.CUT_MACHINE;
-        return database != null && takes && !away.isEmpty()
+        // control nodes have the lowest numbers; any number of worker machines may be away
+        boolean controlAway = !away.isEmpty() && lab.isControl(away.first());
+        return database != null && takes && controlAway && lab.isControl(fault.machine())
                 ? "passed over: machine " + away.first() + " is away, and two of three have to stay"
                 : "";
     }

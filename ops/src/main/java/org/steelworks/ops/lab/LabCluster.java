@@ -42,6 +42,7 @@ public final class LabCluster implements AutoCloseable {
     private final Lab lab;
     private final Authority authority;
     private final Map<Integer, Process> nodes = new HashMap<>();
+    private final Map<Integer, Integer> workersOf = new HashMap<>();
     /** Control nodes, the one that was started first at the head. */
     private final List<Integer> controls = new ArrayList<>();
 
@@ -83,8 +84,14 @@ public final class LabCluster implements AutoCloseable {
     }
 
     /** Adds a machine and starts its node. */
-    public synchronized int add() throws IOException {
+    public int add() throws IOException {
+        return add(workers);
+    }
+
+    /** The same with another number of workers. */
+    public synchronized int add(int slots) throws IOException {
         int machine = lab.add();
+        workersOf.put(machine, slots);
         boolean control = machine <= controlNodes;
         JoinBundle.issue(
                         authority,
@@ -130,7 +137,9 @@ public final class LabCluster implements AutoCloseable {
         }
         Path copy = lab.folder(machine).resolve(bundle(machine).getFileName());
         Files.copy(bundle(machine), copy, StandardCopyOption.REPLACE_EXISTING);
-        nodes.put(machine, run(machine, "node", "--join", copy.toString(), "--workers", String.valueOf(workers)));
+        nodes.put(
+                machine,
+                run(machine, "node", "--join", copy.toString(), "--workers", String.valueOf(workersOf.get(machine))));
         if (machine <= controlNodes) {
             controls.remove(Integer.valueOf(machine));
             controls.add(machine);
@@ -138,6 +147,11 @@ public final class LabCluster implements AutoCloseable {
         if (inside.containsKey(machine) && !inside.get(machine).isAlive()) {
             inside.put(machine, relay(machine));
         }
+    }
+
+    /** Whether a machine has a control node. */
+    public synchronized boolean isControl(int machine) {
+        return machine <= controlNodes;
     }
 
     /** Whether a machine's node has ended. */
@@ -274,7 +288,7 @@ public final class LabCluster implements AutoCloseable {
     /** Drops what others send to a machine's node and workers beside the control link, as a firewall that lacks a rule does. */
     public synchronized void cutData(int machine) throws IOException {
         requireNode(machine);
-        lab.block(machine, DATA_PORT, DATA_PORT + workers);
+        lab.block(machine, DATA_PORT, DATA_PORT + workersOf.get(machine));
     }
 
     /** Lets a machine send and receive no faster. */

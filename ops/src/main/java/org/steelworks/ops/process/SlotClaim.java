@@ -66,9 +66,7 @@ final class SlotClaim {
 
     /** Whether the slot's process was kept for a run of this name that had another setup. */
     boolean isOutdatedBy(RunSetup wanted) {
-        return coordinator == null
-                && serves(wanted.run())
-                && !setup.equals(wanted);
+        return coordinator == null && serves(wanted.run()) && !setup.equals(wanted);
     }
 
     void refuse(SlotProtocol.Claim wanted) {

@@ -153,8 +153,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             RestartSchedule schedule,
             Clock clock,
             Reports reports) {
-        return Behaviors.setup(context -> Behaviors.withTimers(timers ->
-                new WorkerActor(context, settings, streams, kept, copies, slot, drained, schedule, clock, reports, timers)));
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new WorkerActor(
+                context, settings, streams, kept, copies, slot, drained, schedule, clock, reports, timers)));
     }
 
     private WorkerActor(

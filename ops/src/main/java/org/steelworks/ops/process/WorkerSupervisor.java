@@ -82,13 +82,18 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
      * @param watcher hears of every change on the supervisor's thread; must return at once
      */
     public static Behavior<Command> create(
-            WorkerSettings settings, WorkerStreams streams, KeptWorkers kept, Clock clock, Consumer<SlotStatus> watcher) {
+            WorkerSettings settings,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            Clock clock,
+            Consumer<SlotStatus> watcher) {
         return create(settings, streams, kept, RestartSchedule.DEFAULT, clock, watcher);
     }
 
     static Behavior<Command> create(
             WorkerSettings settings,
-            WorkerStreams streams, KeptWorkers kept,
+            WorkerStreams streams,
+            KeptWorkers kept,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> watcher) {
@@ -99,7 +104,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private WorkerSupervisor(
             ActorContext<Command> context,
             WorkerSettings settings,
-            WorkerStreams streams, KeptWorkers kept,
+            WorkerStreams streams,
+            KeptWorkers kept,
             RestartSchedule schedule,
             Clock clock,
             Consumer<SlotStatus> watcher,
@@ -172,7 +178,7 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         Behavior<WorkerActor.Command> worker = Behaviors.supervise(WorkerActor.create(
                         settings,
                         streams,
- kept,
+                        kept,
                         copies,
                         slot,
                         drained,

@@ -1,6 +1,5 @@
 package org.steelworks.ops.wiring;
 
-import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.UncheckedIOException;
@@ -22,6 +21,7 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.data.prepare.UnitHost;
 import org.steelworks.ops.evaluation.EvalHost;
 import org.steelworks.ops.metrics.Meters;
+import org.steelworks.ops.process.KeptWorkers;
 import org.steelworks.ops.process.WorkerSettings;
 import org.steelworks.ops.process.WorkerStreams;
 import org.steelworks.ops.process.WorkerSupervisor;
@@ -57,9 +57,11 @@ public final class JoinedNode implements AutoCloseable {
             feed = NodeFeed.start(all, settings, slots(all, settings));
             NodeFeed started = feed;
             WorkerStreams streams = new WorkerStreams();
-KeptWorkers kept = new KeptWorkers();
+            KeptWorkers kept = new KeptWorkers();
             return new JoinedNode(
-                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, kept, incarnation)), feed, kept);
+                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, kept, incarnation)),
+                    feed,
+                    kept);
         } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
             if (feed != null) {
                 feed.close();
@@ -73,7 +75,12 @@ KeptWorkers kept = new KeptWorkers();
     }
 
     private static Behavior<Void> guardian(
-            Config config, NodeSettings settings, NodeFeed feed, WorkerStreams streams, KeptWorkers kept, int incarnation) {
+            Config config,
+            NodeSettings settings,
+            NodeFeed feed,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            int incarnation) {
         return Behaviors.setup(context -> {
             Clock clock = Clock.systemUTC();
             ActorHealth health = new ActorHealth(settings.name(), clock);
@@ -110,7 +117,8 @@ KeptWorkers kept = new KeptWorkers();
             Config config,
             NodeSettings settings,
             NodeFeed feed,
-            WorkerStreams streams, KeptWorkers kept,
+            WorkerStreams streams,
+            KeptWorkers kept,
             Clock clock,
             ActorRef<BoardPost.Command> post,
             int incarnation) {

@@ -1,6 +1,5 @@
 package org.steelworks.ops.wiring;
 
-import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -37,6 +36,7 @@ import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.ops.http.HttpServer;
 import org.steelworks.ops.http.Tokens;
+import org.steelworks.ops.process.KeptWorkers;
 import org.steelworks.ops.process.WorkerStreams;
 import org.steelworks.ops.process.WorkerSupervisor;
 
@@ -91,7 +91,13 @@ public final class LocalNode implements AutoCloseable {
             ActorRef<WorkerSupervisor.Command> workers,
             List<HttpServer> http) {}
 
-    private LocalNode(NodeFeed feed, Node node, KeptWorkers kept, Tokens tokens, SlotBook slots, AtomicReference<Started> started) {
+    private LocalNode(
+            NodeFeed feed,
+            Node node,
+            KeptWorkers kept,
+            Tokens tokens,
+            SlotBook slots,
+            AtomicReference<Started> started) {
         this.feed = feed;
         this.node = node;
         this.kept = kept;
@@ -147,7 +153,8 @@ public final class LocalNode implements AutoCloseable {
                 settings,
                 feed,
                 tokens,
-                new WorkerStreams(), kept,
+                new WorkerStreams(),
+                kept,
                 slots,
                 new AtomicBoolean(options.holdsJobs()),
                 ready,

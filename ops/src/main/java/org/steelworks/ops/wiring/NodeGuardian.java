@@ -1,6 +1,5 @@
 package org.steelworks.ops.wiring;
 
-import org.steelworks.ops.process.KeptWorkers;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -29,6 +28,7 @@ import org.steelworks.ops.metrics.LetterCounter;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.metrics.PeerDoubt;
 import org.steelworks.ops.metrics.RemoteTraffic;
+import org.steelworks.ops.process.KeptWorkers;
 import org.steelworks.ops.process.WorkerSettings;
 import org.steelworks.ops.process.WorkerStreams;
 import org.steelworks.ops.process.WorkerSupervisor;
@@ -60,7 +60,7 @@ record NodeGuardian(
         NodeFeed feed,
         Tokens tokens,
         WorkerStreams streams,
- KeptWorkers kept,
+        KeptWorkers kept,
         SlotBook slots,
         AtomicBoolean holdsJobs,
         CompletableFuture<LocalNode.Started> ready,

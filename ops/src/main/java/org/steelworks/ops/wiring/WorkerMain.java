@@ -1,6 +1,5 @@
 package org.steelworks.ops.wiring;
 
-import java.util.concurrent.atomic.AtomicReference;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -89,8 +89,14 @@ public final class WorkerMain {
                 new AtomicReference<>(ActorRefResolver.get(system).resolveActorRef(options.nodeActor()));
         Consumer<Throwable> fatal = WorkerMain::fail;
         WorkerEngine engine = new WorkerEngine(
-                options.settings(), AeronSettings.from(config), options.aeron(), new Parts(), said -> node.get().tell(said), fatal);
-        WorkerProtocol.Up up = new WorkerProtocol.Up(self, ProcessHandle.current().pid());
+                options.settings(),
+                AeronSettings.from(config),
+                options.aeron(),
+                new Parts(),
+                said -> node.get().tell(said),
+                fatal);
+        WorkerProtocol.Up up =
+                new WorkerProtocol.Up(self, ProcessHandle.current().pid());
         node.get().tell(up);
         system.scheduler().scheduleWithFixedDelay(COUNT_EVERY, COUNT_EVERY, engine::count, system.executionContext());
         return Behaviors.receive(WorkerProtocol.ToWorker.class)

@@ -23,15 +23,15 @@ import org.steelworks.ops.drill.StepClock;
 
 /**
  * Random faults on machines of a lab, that with the jobs among them: the run ends with the bits of one that nothing happened to.
- * The long form, {@code -Dsteel.campaign.faults=N}, goes on until so many were done, on three machines that can all have the jobs;
- * their database is lost, too.
+ * The long form, {@code -Dsteel.campaign.faults=N}, goes on until so many were done, on three machines that can all have the jobs
+ * and two worker machines, which are also lost in bursts. The database is lost, too.
  */
 @Timeout(7200)
 @Faults({15, 68})
 class CampaignSystemTest {
     private static final int FAULTS = Integer.getInteger("steel.campaign.faults", 0);
     private static final boolean LONG = FAULTS > 0;
-    private static final int MACHINES = LONG ? 3 : 2;
+    private static final int MACHINES = LONG ? 5 : 2;
     private static final int WORKERS = LONG ? 4 : 2;
     private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
     /** Workers that train when each part of the long form begins. */
@@ -133,7 +133,7 @@ class CampaignSystemTest {
     void shouldEndWithTheBitsOfACalmRun() throws Exception {
         long seed = Long.getLong("steel.seed", 5);
         try (LabRun commands =
-                LONG ? LabRun.shared(dir.resolve("lab"), 2, SOON) : new LabRun(dir.resolve("lab"), SOON)) {
+                LONG ? LabRun.shared(dir.resolve("lab"), 1, SOON) : new LabRun(dir.resolve("lab"), SOON)) {
             Path recipe = commands.machinesWithDrillRun(MACHINES);
             List<TrainedRun> runs = commands.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));

@@ -85,6 +85,11 @@ final class LabRun implements AutoCloseable {
         for (int i = 0; i < machines; i++) {
             lab.add();
         }
+        return drillRun();
+    }
+
+    /** The same recipe for machines that are already there. */
+    Path drillRun() throws IOException {
         for (int machine = 2; machine <= controls; machine++) {
             DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
         }

@@ -2,8 +2,10 @@ package org.steelworks.ops.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class FaultPlanTest {
@@ -28,6 +30,28 @@ class FaultPlanTest {
         }
         assertThat(shared).anyMatch(fault -> fault.workers() == 4);
         assertThat(shared).anyMatch(fault -> fault.kind() == FaultKind.CUT_MACHINE && fault.machine() == 1);
+    }
+
+    @Test
+    void burstsTakeAllWorkerMachinesAtEachGapAndLastUntilAllAreRemoved() {
+        for (boolean shared : List.of(false, true)) {
+            List<Integer> workerMachines = shared ? List.of(4, 5, 6) : List.of(2, 3, 4);
+            // single faults last 10 s at most, and the faults of a burst end together
+            Collection<List<Fault>> bursts = FaultPlan.of(3, 15, 20_000, workerMachines.get(2), 4, shared).stream()
+                    .filter(fault -> fault.lastsSeconds() > 14)
+                    .collect(Collectors.groupingBy(fault -> Math.round(fault.atSeconds() + fault.lastsSeconds())))
+                    .values();
+
+            assertThat(bursts).allSatisfy(burst -> assertThat(burst)
+                    .extracting(Fault::machine)
+                    .containsExactlyInAnyOrderElementsOf(workerMachines));
+            assertThat(bursts.stream()
+                            .map(burst -> Math.round(
+                                    burst.get(1).atSeconds() - burst.get(0).atSeconds())))
+                    .containsOnly(2L, 4L, 8L, 12L);
+            assertThat(bursts.stream().flatMap(List::stream).map(Fault::kind))
+                    .containsOnly(FaultKind.KILL_MACHINE, FaultKind.CUT_MACHINE);
+        }
     }
 
     @Test

@@ -1,6 +1,5 @@
 package org.steelworks.ops.process;
 
-import org.steelworks.core.progress.Progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +32,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;

@@ -1,7 +1,5 @@
 package org.steelworks.core.run.machine;
 
-import java.util.stream.Collectors;
-import org.steelworks.core.id.WorkerId;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -12,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.BlameRule;
 import org.steelworks.core.generation.DataPlace;
@@ -26,6 +25,7 @@ import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.generation.RecoveryPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
@@ -622,7 +622,8 @@ public final class CoordinatorMachine {
         // workers that return after a long absence may be further behind than the newest checkpoint
         boolean outdated = recovery.step() >= 0
                 && recovery.step() < accepted()
-                && answers.stream().noneMatch(said -> said.decided() == recovery.step() && said.enteredIn() >= journalled);
+                && answers.stream()
+                        .noneMatch(said -> said.decided() == recovery.step() && said.enteredIn() >= journalled);
         if (recovery.step() < 0 || outdated) {
             reason = reason + "; " + (outdated ? "step " + accepted() + " has no holder any more" : recovery.reason());
             enter(Phase.FINDING_BASE, nowNs);
