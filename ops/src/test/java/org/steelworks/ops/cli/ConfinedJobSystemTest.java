@@ -37,7 +37,7 @@ class ConfinedJobSystemTest {
         Process node = startNode();
         try {
             Path admin = folder.resolve("node/token");
-            await().atMost(Duration.ofSeconds(120))
+            await().atMost(Duration.ofMinutes(2))
                     .until(() -> steel(admin, "jobs").exitCode() == 0);
             Path ada = Files.writeString(
                     folder.resolve("ada"), succeeds(admin, "token", "create", "--role", "submitter", "--name", "ada"));
