@@ -79,10 +79,11 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         String damaged = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
         try {
             Invitation read = JSON.readValue(file.toFile(), Invitation.class);
-            if (read.format() != FORMAT
+            if (read == null || read.format() != FORMAT
                     || read.authority() == null
                     || read.control() == null
                     || read.control().isEmpty()
+                    || !read.control().stream().allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
                     || !read.signedBy(read.root())) {
                 throw new IOException(damaged);
             }

@@ -3,7 +3,6 @@ package org.steelworks.ops.join;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -59,7 +58,7 @@ public final class RegistryAdministration {
     }
 
     /**
-     * Revokes a machine, sets its join file aside so that a renewal skips it, and waits for the members.
+     * Revokes a machine, deletes its join file so that a renewal does not revive it, and waits for the members.
      *
      * @param force whether a name that neither the cluster nor the folder knows is revoked too
      */
@@ -77,7 +76,7 @@ public final class RegistryAdministration {
         Progress progress =
                 ask(new Revoke(name, Instant.now().truncatedTo(ChronoUnit.SECONDS), force || !files.isEmpty()));
         for (Path file : files) {
-            Files.move(file, file.resolveSibling(file.getFileName() + ".revoked"), StandardCopyOption.REPLACE_EXISTING);
+            Files.delete(file);
         }
         return new Revoked(progress.invitation(), unconfirmed(progress));
     }

@@ -82,8 +82,8 @@ record RegistryClient(SSLContext context, List<String> control) {
                         .orElse(true)) {
                     return new Unavailable("an enrolled machine answers there, not a control node");
                 }
-                RegistryProtocol.write(socket, request);
-                return RegistryProtocol.read(socket, Answer.class, MOST_ANSWER_BYTES);
+                RegistryProtocol.write(socket.getOutputStream(), request);
+                return RegistryProtocol.read(socket.getInputStream(), Answer.class, MOST_ANSWER_BYTES);
             }
         }
     }

@@ -5,9 +5,10 @@ import static org.steelworks.ops.join.JoinJson.JSON;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
-import java.net.Socket;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -105,18 +106,20 @@ final class RegistryProtocol {
     record Progress(Current current, Set<String> members, Map<String, Long> stored, String invitation)
             implements Answer {}
 
-    static void write(Socket socket, Object message) throws IOException {
+    static void write(OutputStream out, Object message) throws IOException {
         byte[] json = JSON.writeValueAsBytes(message);
-        socket.getOutputStream()
-                .write(ByteBuffer.allocate(Integer.BYTES + json.length)
+        out.write(ByteBuffer.allocate(Integer.BYTES + json.length)
                         .putInt(json.length)
                         .put(json)
                         .array());
     }
 
-    static <T> T read(Socket socket, Class<T> type, int mostBytes) throws IOException {
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        int length = in.readInt();
+    static <T> T read(InputStream in, Class<T> type, int mostBytes) throws IOException {
+        byte[] header = in.readNBytes(Integer.BYTES);
+        if (header.length < Integer.BYTES) {
+            throw new EOFException("the connection was closed");
+        }
+        int length = ByteBuffer.wrap(header).getInt();
         if (length < 0 || length > mostBytes) {
             throw new IOException("a message of " + length + " bytes exceeds the limit of " + mostBytes);
         }

@@ -82,9 +82,9 @@ final class RegistryServer implements AutoCloseable {
             // an invited machine has no certificate yet
             socket.setWantClientAuth(true);
             RegistryProtocol.Request request =
-                    RegistryProtocol.read(socket, RegistryProtocol.Request.class, MOST_REQUEST_BYTES);
+                    RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MOST_REQUEST_BYTES);
             RegistryProtocol.write(
-                    socket,
+socket.getOutputStream(),
                     registrar.answer(request, MachineCertificate.ofPeer(socket.getSession()), plain.getInetAddress()));
         } catch (IOException e) {
             LOG.debug("A connection from {} to the registry port failed", plain.getInetAddress(), e);

@@ -82,7 +82,7 @@ class RevokedNodeTest {
         from.system()
                 .classicSystem()
                 .actorSelection(to.system().address() + "/system/cluster")
-                .resolveOne(Duration.ofSeconds(3))
+                .resolveOne(Duration.ofSeconds(2))
                 .toCompletableFuture()
                 .join();
     }
@@ -118,6 +118,7 @@ class RevokedNodeTest {
             assertThat(file).doesNotExist();
             assertThat(peers.members()).containsOnlyKeys("node-1");
             assertThat(Files.readString(dir.resolve("node-1/revoked.txt"))).startsWith("filed ");
+            assertThatThrownBy(() -> contact(worker, control)).hasCauseInstanceOf(ActorNotFound.class);
             Node restarted = start(settings(filed, "")).join();
             assertThatThrownBy(() -> contact(restarted, control)).hasCauseInstanceOf(ActorNotFound.class);
             assertThat(peers.members()).containsOnlyKeys("node-1");

@@ -264,6 +264,13 @@ class RegistryTest {
         assertThat(RegistryService.revocation(revoked)).contains("the certificate of a was revoked");
         assertThatThrownBy(() -> enrol(invitation, "a")).hasMessageContaining("a was revoked");
 
+        Path folder = dir.resolve("b");
+        staying.unpack(folder, 0);
+        RegistryService.start(staying, folder, null).close();
+        staying.unpack(folder, 0);
+        assertThat(folder.resolve("data.key")).as("after a restart with the old file").hasContent(key);
+        assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
+
         JoinBundle again = enrol(invite(1), "a");
         assertThat(RegistryService.revocation(again)).isEmpty();
         assertThat(again.dataKey()).isEqualTo(key);
