@@ -30,7 +30,8 @@ class AeronSettingsTest {
                         .getConfig("steel.aeron")
                         .root()
                         .keySet())
-                .hasSameSizeAs(AeronSettings.class.getRecordComponents());
+                // bind is a key of steel.node
+                .hasSize(AeronSettings.class.getRecordComponents().length - 1);
     }
 
     @Test

@@ -29,6 +29,7 @@ class NodeSettingsTest {
         values.put("steel.node.name", "beta");
         values.put("steel.node.dir", folder.resolve("other").toString());
         values.put("steel.node.host", "localhost");
+        values.put("steel.node.bind", "127.0.0.2");
         values.put("steel.node.port", 7609);
         values.put("steel.node.data-port", 7710);
         values.put("steel.node.roles", List.of("gpu"));
