@@ -79,7 +79,8 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         String damaged = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
         try {
             Invitation read = JSON.readValue(file.toFile(), Invitation.class);
-            if (read == null || read.format() != FORMAT
+            if (read == null
+                    || read.format() != FORMAT
                     || read.authority() == null
                     || read.control() == null
                     || read.control().isEmpty()

@@ -109,9 +109,9 @@ final class RegistryProtocol {
     static void write(OutputStream out, Object message) throws IOException {
         byte[] json = JSON.writeValueAsBytes(message);
         out.write(ByteBuffer.allocate(Integer.BYTES + json.length)
-                        .putInt(json.length)
-                        .put(json)
-                        .array());
+                .putInt(json.length)
+                .put(json)
+                .array());
     }
 
     static <T> T read(InputStream in, Class<T> type, int mostBytes) throws IOException {

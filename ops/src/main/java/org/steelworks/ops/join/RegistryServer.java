@@ -84,7 +84,7 @@ final class RegistryServer implements AutoCloseable {
             RegistryProtocol.Request request =
                     RegistryProtocol.read(socket.getInputStream(), RegistryProtocol.Request.class, MOST_REQUEST_BYTES);
             RegistryProtocol.write(
-socket.getOutputStream(),
+                    socket.getOutputStream(),
                     registrar.answer(request, MachineCertificate.ofPeer(socket.getSession()), plain.getInetAddress()));
         } catch (IOException e) {
             LOG.debug("A connection from {} to the registry port failed", plain.getInetAddress(), e);

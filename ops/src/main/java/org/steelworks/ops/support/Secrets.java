@@ -9,7 +9,8 @@ final class Secrets {
     private static final String HIDDEN = "(left out)";
     /** Files that have nothing but secrets, or too many. */
     private static final Pattern FILES = Pattern.compile(
-            "token.*|.*\\.(join|invite|p12|pem|key|jks|pfx|db)|.*(secret|password|credential).*", Pattern.CASE_INSENSITIVE);
+            "token.*|.*\\.(join|invite|p12|pem|key|jks|pfx|db)|.*(secret|password|credential).*",
+            Pattern.CASE_INSENSITIVE);
 
     /** Each with what stands before the secret as its first group. */
     private static final List<Pattern> TEXTS = List.of(

@@ -268,7 +268,9 @@ class RegistryTest {
         staying.unpack(folder, 0);
         RegistryService.start(staying, folder, null).close();
         staying.unpack(folder, 0);
-        assertThat(folder.resolve("data.key")).as("after a restart with the old file").hasContent(key);
+        assertThat(folder.resolve("data.key"))
+                .as("after a restart with the old file")
+                .hasContent(key);
         assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
 
         JoinBundle again = enrol(invite(1), "a");

@@ -60,7 +60,8 @@ class WrongInvitationTest implements Fuzzed {
                         IOException.class,
                         MOST_MEMORY,
                         input -> registrar.answer(
-                                RegistryProtocol.read(new ByteArrayInputStream(input), RegistryProtocol.Request.class, 1 << 20),
+                                RegistryProtocol.read(
+                                        new ByteArrayInputStream(input), RegistryProtocol.Request.class, 1 << 20),
                                 Optional.empty(),
                                 InetAddress.getLoopbackAddress())));
     }
