@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 /** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
 public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies) {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
-    private static final Duration FIRST_AFTER = Duration.ofSeconds(30);
-    private static final Duration EVERY = Duration.ofMinutes(2);
+    private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
+    private static final Duration EVERY = Duration.ofSeconds(30);
 
     /** Repeats the sweep until the actor system ends. */
     public void sweepRegularly() {

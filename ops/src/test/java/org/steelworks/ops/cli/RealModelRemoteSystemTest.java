@@ -76,7 +76,7 @@ class RealModelRemoteSystemTest {
 
     private void cacheOnBothMachines(String model) throws Exception {
         finish(SteelProcess.builder(
-                FLAGS, List.of("generate", "--model", model, "--prompt", "Hi", "--max-new-tokens", 1)));
+                FLAGS, List.of("generate", "--model", model, "--prompt", "Hi", "--max-new-tokens=1")));
         Path cached = HubSettings.ofProcess().cache().resolve("models--" + model.replace("/", "--"));
         for (int machine : List.of(NODE, LAPTOP)) {
             Path cache = Files.createDirectories(lab.folder(machine).resolve("hub"));
