@@ -128,7 +128,7 @@ final class LabRun implements AutoCloseable {
 
     /** With the key of the first time. */
     CliRun submitAgain() {
-        return steel("submit", submitted, "--key", "once");
+        return steel("submit", submitted, "--key", "once", "--no-upload");
     }
 
     /** Stops the run: each of its copies has the bits of one worker that trains as many steps undisturbed. */
