@@ -17,6 +17,8 @@ import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Collects what the members wrote for one step and publishes it once all of it is there and ledger and metrics are
@@ -85,7 +87,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     }
 
     /** There is no checkpoint of this step; training goes on. */
-    public record Failed(long step, String reason) implements Answer {}
+    public record Failed(long step, Reason reason) implements Answer {}
 
     /** The save was given up as {@link Abandon} wanted. */
     public record Abandoned(long step, String reason) implements Answer {}
@@ -163,7 +165,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
                 forgetEarly(step);
                 discard(step);
             }
-            String reason = "the save of step " + save.step() + " is still in flight, waiting for " + waitingFor();
+            Reason reason = ReasonCode.SAVE_IN_FLIGHT.of(save.step(), waitingFor());
             begin.replyTo().tell(new Failed(step, reason));
             return this;
         }
@@ -235,7 +237,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         if (durable.save() != save) {
             drop("the ledger's answer for step " + durable.save().step());
         } else if (durable.through() < save.step()) {
-            fail("the ledger is durable through step " + durable.through() + " only");
+            fail(ReasonCode.LEDGER_SHORT.of(durable.through()));
         } else {
             publish();
         }
@@ -255,7 +257,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
                     publication.deleted(),
                     publication.notes()));
         } catch (IOException | FormatException e) {
-            fail("publishing failed: " + e.getMessage());
+            fail(ReasonCode.PUBLISH_FAILED.of(e.getMessage()));
         }
     }
 
@@ -270,7 +272,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
 
     private Behavior<Command> onPartFailed(PartFailed failed) {
         if (concerns(failed.step()) && failed.generation() == save.begin.generation()) {
-            fail("member " + failed.member() + " could not write its buckets: " + failed.reason());
+            fail(ReasonCode.PART_FAILED.of(failed.member(), failed.reason()));
         } else {
             drop("the failure of member " + failed.member() + " for step " + failed.step() + " of generation "
                     + failed.generation());
@@ -293,7 +295,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
 
     private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
         if (failed.save() == save) {
-            fail("the ledger could not be made durable: " + failed.reason());
+            fail(ReasonCode.LEDGER_FAILED.of(failed.reason()));
         }
         return this;
     }
@@ -307,7 +309,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         return save != null && save.step() == step;
     }
 
-    private void fail(String reason) {
+    private void fail(Reason reason) {
         long step = save.step();
         getContext().getLog().warn("checkpoint of step {} failed: {}", step, reason);
         discard(step);

@@ -11,6 +11,7 @@ import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.reason.Reason;
 
 /**
  * The checkpoints of one folder, found by looking at them: no pointer file is trusted. A folder counts once it has its
@@ -42,7 +43,7 @@ public final class CheckpointCatalog {
      * @param checkpoint null for step 0 as the recipe initialises it
      * @param lost whether there is nothing to start from: the run's chapter began with a checkpoint that is gone
      */
-    public record Recovery(CheckpointFolder checkpoint, boolean exact, boolean lost, String reason) {}
+    public record Recovery(CheckpointFolder checkpoint, boolean exact, boolean lost, Reason reason) {}
 
     private final Store store;
 

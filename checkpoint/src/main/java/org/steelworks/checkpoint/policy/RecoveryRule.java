@@ -5,6 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Which checkpoint a run starts from: the newest that is complete, belongs to the run and whose every checksum holds.
@@ -77,24 +79,24 @@ public final class RecoveryRule {
     /** The answer. */
     public sealed interface Decision {
         /** A sentence, with why newer ones were passed over. */
-        String reason();
+        Reason reason();
     }
 
     /** Check the checksums of this one, then decide again. */
-    public record Verify(long step, String reason) implements Decision {}
+    public record Verify(long step, Reason reason) implements Decision {}
 
     /**
      * Start from this one.
      *
      * @param exact false where recipe or fingerprint differ and it was forced
      */
-    public record Take(long step, boolean exact, String reason) implements Decision {}
+    public record Take(long step, boolean exact, Reason reason) implements Decision {}
 
     /** None can be used: start from step 0, as the recipe initialises it. */
-    public record StartFresh(String reason) implements Decision {}
+    public record StartFresh(Reason reason) implements Decision {}
 
     /** None can be used, and the chapter does not begin with step 0: the run cannot go on in it. */
-    public record Lost(String reason) implements Decision {}
+    public record Lost(Reason reason) implements Decision {}
 
     private RecoveryRule() {}
 
@@ -102,35 +104,35 @@ public final class RecoveryRule {
     public static Decision decide(List<Candidate> candidates, Wanted wanted) {
         List<Candidate> newestFirst = new ArrayList<>(candidates);
         newestFirst.sort(Comparator.comparingLong(Candidate::step).reversed());
-        List<String> passedOver = new ArrayList<>();
+        List<Reason> passedOver = new ArrayList<>();
         for (Candidate candidate : newestFirst) {
             String unusable = unusable(candidate);
             String foreign = unusable == null ? foreign(candidate, wanted) : null;
             if (unusable != null || (foreign != null && !wanted.forced())) {
-                passedOver.add("step " + candidate.step() + ": " + (unusable != null ? unusable : foreign));
+                passedOver.add(
+                        ReasonCode.CHECKPOINT_SKIPPED.of(candidate.step(), unusable != null ? unusable : foreign));
             } else if (candidate.checksums() == Checksums.UNKNOWN) {
                 return new Verify(
-                        candidate.step(), "step " + candidate.step() + " is next to be checked" + because(passedOver));
+                        candidate.step(), with(ReasonCode.CHECKPOINT_UNCHECKED.of(candidate.step()), passedOver));
             } else {
-                String inexact = foreign == null ? "" : ", forced although " + foreign + "; not bit-exact";
+                Reason inexact = foreign == null ? Reason.NONE : ReasonCode.CHECKPOINT_FORCED.of(foreign);
                 return new Take(
                         candidate.step(),
                         foreign == null,
-                        "step " + candidate.step() + " is the newest valid checkpoint" + inexact + because(passedOver));
+                        with(ReasonCode.CHECKPOINT_CHOSEN.of(candidate.step()).with(inexact), passedOver));
             }
         }
         if (wanted.opening() > 0) {
-            return new Lost("the run's chapter began with the checkpoint of step " + wanted.opening()
-                    + " and has none that can be used" + because(passedOver));
+            return new Lost(with(ReasonCode.CHAPTER_CHECKPOINT_LOST.of(wanted.opening()), passedOver));
         }
         return new StartFresh(
                 candidates.isEmpty()
-                        ? "there is no checkpoint: the run starts from step 0"
-                        : "no checkpoint can be used: the run starts from step 0" + because(passedOver));
+                        ? ReasonCode.NO_CHECKPOINT.of()
+                        : with(ReasonCode.NO_USABLE_CHECKPOINT.of(), passedOver));
     }
 
-    private static String because(List<String> passedOver) {
-        return passedOver.isEmpty() ? "" : " (passed over " + String.join("; ", passedOver) + ")";
+    private static Reason with(Reason reason, List<Reason> skipped) {
+        return reason.with(Reason.all(skipped));
     }
 
     private static String unusable(Candidate candidate) {

@@ -136,7 +136,9 @@ class CheckpointKeeperActorTest {
 
         CheckpointKeeper.Failed refused = probe.expectMessageClass(CheckpointKeeper.Failed.class);
         assertThat(refused.step()).isEqualTo(20);
-        assertThat(refused.reason()).contains("step 10 is still in flight").contains("a/w0");
+        assertThat(refused.reason().english())
+                .contains("step 10 is still in flight")
+                .contains("a/w0");
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
         asked().answer().complete(10L);
         assertThat(probe.expectMessageClass(CheckpointKeeper.Published.class).step())
@@ -153,7 +155,7 @@ class CheckpointKeeperActorTest {
         keeper.tell(new CheckpointKeeper.PartFailed(3, 20, "b/w0", "No space left on device"));
 
         CheckpointKeeper.Failed failed = probe.expectMessageClass(CheckpointKeeper.Failed.class);
-        assertThat(failed.reason()).contains("b/w0").contains("No space left");
+        assertThat(failed.reason().english()).contains("b/w0").contains("No space left");
         assertThat(store.list("")).containsExactly("step-00000010");
         save(keeper, 30);
         assertThat(store.list("")).containsExactly("step-00000010", "step-00000030");
@@ -170,7 +172,9 @@ class CheckpointKeeperActorTest {
         store.limitBytes(store.usedBytes());
         request.answer().complete(20L);
 
-        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class).reason())
+        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
+                        .reason()
+                        .english())
                 .contains("No space left");
         store.limitBytes(Long.MAX_VALUE);
         save(keeper, 30);
@@ -199,13 +203,17 @@ class CheckpointKeeperActorTest {
         keeper.tell(begin(10));
         write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
         asked().answer().complete(9L);
-        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class).reason())
+        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
+                        .reason()
+                        .english())
                 .contains("through step 9 only");
 
         keeper.tell(begin(20));
         write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
         asked().answer().completeExceptionally(new IOException("disk gone"));
-        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class).reason())
+        assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
+                        .reason()
+                        .english())
                 .contains("disk gone");
         assertThat(store.list("")).isEmpty();
     }

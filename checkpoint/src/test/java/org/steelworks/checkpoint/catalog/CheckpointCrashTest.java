@@ -83,7 +83,7 @@ class CheckpointCrashTest {
                     .isEqualTo(20);
             if (after.exists("step-00000030")) {
                 torn++;
-                assertThat(recovery.reason()).contains("passed over").contains("30");
+                assertThat(recovery.reason().english()).contains("skipped step").contains("30");
             }
             new CheckpointCatalog(after).clearTemporary(Long.MAX_VALUE);
             save(after, 30, 2);
@@ -94,8 +94,8 @@ class CheckpointCrashTest {
 
     private static long newestValid(CrashingStore store) throws IOException {
         CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(WANTED);
-        assertThat(recovery.checkpoint()).as(recovery.reason()).isNotNull();
-        assertThat(recovery.reason()).doesNotContain("passed over");
+        assertThat(recovery.checkpoint()).as(recovery.reason().english()).isNotNull();
+        assertThat(recovery.reason().english()).doesNotContain("skipped step");
         long step = recovery.checkpoint().manifest().facts().step();
         ByteBuffer out = ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN);
         try (StateReader reader = new StateReader(recovery.checkpoint())) {

@@ -65,7 +65,7 @@ class CheckpointDamageTest {
         CheckpointCatalog.Recovery recovery = catalog.recover(WANTED);
         assertThat(recovery.checkpoint()).as(damage + ": " + recovery.reason()).isNotNull();
         assertThat(recovery.checkpoint().manifest().facts().step()).as(damage).isEqualTo(10);
-        assertThat(recovery.reason()).as(damage).contains("passed over step 20: ", file.toString());
+        assertThat(recovery.reason().english()).as(damage).contains("skipped step 20: ", file.toString());
     }
 
     /** Damages a file and says how. */

@@ -195,7 +195,7 @@ class CheckpointPublisherTest {
 
         assertThat(recovery.checkpoint().manifest().facts().step()).isEqualTo(20);
         assertThat(recovery.exact()).isTrue();
-        assertThat(recovery.reason())
+        assertThat(recovery.reason().english())
                 .contains("step 40: damaged: ")
                 .contains("buckets-node-1-w0.safetensors")
                 .contains("step 30: not complete: ");

@@ -7,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.checkpoint.policy.RecoveryRule.Candidate;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.Faults;
 
 @Faults(52)
@@ -24,7 +25,7 @@ class RecoveryRuleTest {
                 .isInstanceOfSatisfying(
                         RecoveryRule.Verify.class, v -> assertThat(v.step()).isEqualTo(20));
         assertThat(RecoveryRule.decide(List.of(old, newest.checked(null)), WANTED))
-                .isEqualTo(new RecoveryRule.Take(20, true, "step 20 is the newest valid checkpoint"));
+                .isEqualTo(new RecoveryRule.Take(20, true, ReasonCode.CHECKPOINT_CHOSEN.of(20)));
     }
 
     @Test
@@ -39,7 +40,7 @@ class RecoveryRuleTest {
         RecoveryRule.Decision decision = RecoveryRule.decide(candidates, WANTED);
 
         assertThat(decision).isInstanceOf(RecoveryRule.Take.class);
-        assertThat(decision.reason())
+        assertThat(decision.reason().english())
                 .contains("step 10 is the newest valid")
                 .contains("step 50: not complete: manifest.json is missing")
                 .contains("step 40: damaged: tensor w.3")
@@ -53,7 +54,7 @@ class RecoveryRuleTest {
                 List.of(Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "avx512")))), WANTED);
 
         assertThat(decision).isInstanceOf(RecoveryRule.StartFresh.class);
-        assertThat(decision.reason()).contains("item 'threads' is 'null', the run has '1'");
+        assertThat(decision.reason().english()).contains("item 'threads' is 'null', the run has '1'");
     }
 
     @Test
@@ -86,7 +87,7 @@ class RecoveryRuleTest {
                 });
         RecoveryRule.Decision none = RecoveryRule.decide(List.of(ofTheFirstChapter, opening.checked("bad")), third);
         assertThat(none).isInstanceOf(RecoveryRule.Lost.class);
-        assertThat(none.reason())
+        assertThat(none.reason().english())
                 .contains("began with the checkpoint of step 20")
                 .contains("step 20: damaged: bad")
                 .contains("step 10: of an earlier chapter");
@@ -99,7 +100,9 @@ class RecoveryRuleTest {
         assertThat(RecoveryRule.decide(List.of(foreign), FORCED))
                 .isInstanceOfSatisfying(RecoveryRule.Take.class, take -> {
                     assertThat(take.exact()).isFalse();
-                    assertThat(take.reason()).contains("not bit-exact").contains("recipe digest");
+                    assertThat(take.reason().english())
+                            .contains("not bit-exact")
+                            .contains("recipe digest");
                 });
     }
 
@@ -107,6 +110,6 @@ class RecoveryRuleTest {
     void shouldNeverTakeADamagedOneEvenWhenForced() {
         assertThat(RecoveryRule.decide(List.of(Candidate.readable(5, "r", HERE).checked("bad")), FORCED))
                 .isInstanceOf(RecoveryRule.StartFresh.class);
-        assertThat(RecoveryRule.decide(List.of(), WANTED).reason()).contains("there is no checkpoint");
+        assertThat(RecoveryRule.decide(List.of(), WANTED).reason().english()).contains("there is no checkpoint");
     }
 }

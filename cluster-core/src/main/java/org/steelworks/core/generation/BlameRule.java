@@ -5,6 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Whom to leave out after a step did not end in time. Whom all others miss is left out at once; else members that do not answer
@@ -13,7 +15,7 @@ import java.util.Optional;
  * @param excluded index of the member to leave out, or empty to try again with the same members
  * @param reason one sentence for the journal
  */
-public record BlameRule(Optional<Integer> excluded, String reason) {
+public record BlameRule(Optional<Integer> excluded, Reason reason) {
     /** Rounds of repair a pair of members gets before one end of it is left out. */
     public static final int REPAIR_ROUNDS = 2;
 
@@ -37,7 +39,7 @@ public record BlameRule(Optional<Integer> excluded, String reason) {
     public static BlameRule decide(int members, List<Complaint> complaints, int failedRounds) {
         Optional<Integer> silent = missedByAll(members, complaints);
         if (silent.isPresent()) {
-            return new BlameRule(silent, "nobody has the frames of member " + silent.get());
+            return new BlameRule(silent, ReasonCode.BLAMED_BY_ALL.of(silent.get()));
         }
         Map<Integer, Integer> blamedBy = blamedBy(complaints);
         if (failedRounds >= REPAIR_ROUNDS && !blamedBy.isEmpty()) {
@@ -45,11 +47,9 @@ public record BlameRule(Optional<Integer> excluded, String reason) {
                     .max(Map.Entry.<Integer, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                     .orElseThrow()
                     .getKey();
-            return new BlameRule(
-                    Optional.of(worst),
-                    "after " + failedRounds + " rounds of repair a pair with member " + worst + " is still broken");
+            return new BlameRule(Optional.of(worst), ReasonCode.LINK_BROKEN.of(failedRounds, worst));
         }
-        return new BlameRule(Optional.empty(), "nobody stands out, the same members try again");
+        return new BlameRule(Optional.empty(), ReasonCode.NOBODY_BLAMED.of());
     }
 
     /** The one of more than two members whose frames all others lack: what else is said changes nothing of that. */

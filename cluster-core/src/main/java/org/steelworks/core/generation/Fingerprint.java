@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * What the bits of a run depend on besides recipe and data: library build, device kind, threads, kernels, precision,
@@ -20,13 +22,18 @@ public record Fingerprint(Map<String, String> items) {
 
     /** One sentence naming the first item that differs, or nothing where all are equal. */
     public Optional<String> difference(Fingerprint other) {
+        return mismatch(other).map(Reason::english);
+    }
+
+    /** The same as a reason. */
+    public Optional<Reason> mismatch(Fingerprint other) {
         TreeMap<String, String> names = new TreeMap<>(items);
         names.putAll(other.items);
         for (String name : names.keySet()) {
             String mine = items.get(name);
             String theirs = other.items.get(name);
             if (mine == null || !mine.equals(theirs)) {
-                return Optional.of("fingerprint item '" + name + "' is '" + theirs + "', the run has '" + mine + "'");
+                return Optional.of(ReasonCode.FINGERPRINT_DIFFERS.of(name, theirs, mine));
             }
         }
         return Optional.empty();

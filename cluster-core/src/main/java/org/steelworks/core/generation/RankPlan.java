@@ -6,6 +6,8 @@ import java.util.Collections;
 import java.util.List;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Which member computes which leaves. Leaves are cut for machines first and then for the members of each, so that a machine's leaves
@@ -16,7 +18,7 @@ import org.steelworks.core.leaf.LeafTree;
  * @param ranges one per member, in leaf order
  * @param reason one sentence for the journal
  */
-public record RankPlan(List<LeafRange> ranges, String reason) {
+public record RankPlan(List<LeafRange> ranges, Reason reason) {
     private static final double ROOT_COST = 0.5;
 
     /** Members of one machine; beyond the number of leaves they would get nothing: {@code 1 <= members <= leaves}. */
@@ -62,9 +64,9 @@ public record RankPlan(List<LeafRange> ranges, String reason) {
                 least = cost;
                 best = new RankPlan(
                         ranges,
-                        "largest range " + largest + " of " + leaves + " leaves, "
-                                + (alone ? "" : between.roots + " of " + sizes.length + " machines' and ") + roots
-                                + " subtree roots");
+                        ReasonCode.LEAF_RANGES
+                                .of(largest, leaves, roots)
+                                .with(alone ? Reason.NONE : ReasonCode.MACHINE_ROOTS.of(sizes.length, between.roots)));
             }
         }
         return best;
@@ -74,7 +76,7 @@ public record RankPlan(List<LeafRange> ranges, String reason) {
     public RankPlan rotated(int by) {
         List<LeafRange> turned = new ArrayList<>(ranges);
         Collections.rotate(turned, -by);
-        return new RankPlan(turned, reason + ", rotated by " + by);
+        return new RankPlan(turned, reason.with(ReasonCode.RANGES_ROTATED.of(by)));
     }
 
     /** The cuts of a range with the fewest roots, by dynamic programming over (parts left, leaf). */

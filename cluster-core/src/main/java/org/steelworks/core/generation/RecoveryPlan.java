@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * From the answers to Stop: which step the next generation starts from and who can serve which bucket.
@@ -17,7 +19,7 @@ import java.util.List;
  * @param reason one sentence for the journal
  */
 public record RecoveryPlan(
-        long step, long appliedSteps, Decision decision, long decidedIn, List<BitSet> has, String reason) {
+        long step, long appliedSteps, Decision decision, long decidedIn, List<BitSet> has, Reason reason) {
 
     /**
      * @param reports one per member of the next generation, in its order
@@ -32,13 +34,13 @@ public record RecoveryPlan(
                 .distinct()
                 .sorted(Comparator.reverseOrder())
                 .toList();
-        String reason = "no member has state of the run";
+        Reason reason = ReasonCode.NO_STATE.of();
         for (long step : decided) {
             RecoveryPlan plan = at(step, reports, known, knownIn, buckets);
             if (plan.step() >= 0) {
                 return plan;
             }
-            reason = reason.startsWith("bucket") ? reason : plan.reason();
+            reason = reason.is(ReasonCode.BUCKET_LOST) ? reason : plan.reason();
         }
         return none(reports.size(), reason);
     }
@@ -76,12 +78,9 @@ public record RecoveryPlan(
             has.add(at);
         }
         if (covered.cardinality() < buckets) {
-            return none(
-                    reports.size(),
-                    "bucket " + covered.nextClearBit(0) + " has no holder at step " + step + " any more");
+            return none(reports.size(), ReasonCode.BUCKET_LOST.of(covered.nextClearBit(0), step));
         }
-        return new RecoveryPlan(
-                step, applied, decision, decidedIn, List.copyOf(has), "step " + step + " is the last decided");
+        return new RecoveryPlan(step, applied, decision, decidedIn, List.copyOf(has), ReasonCode.LAST_DECIDED.of(step));
     }
 
     /** Members of the next generation that are to hold a bucket which others have and they have not. */
@@ -97,7 +96,7 @@ public record RecoveryPlan(
                 .toList();
     }
 
-    private static RecoveryPlan none(int members, String reason) {
+    private static RecoveryPlan none(int members, Reason reason) {
         List<BitSet> has = new ArrayList<>();
         for (int i = 0; i < members; i++) {
             has.add(new BitSet());

@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -22,7 +23,7 @@ record Job(
         String dir,
         int priority,
         JobState state,
-        String reason,
+        Reason reason,
         int attempt,
         int workers,
         int minWorkers,
@@ -55,7 +56,7 @@ record Job(
                 event.dir(),
                 event.priority(),
                 JobState.QUEUED,
-                "",
+                Reason.NONE,
                 0,
                 0,
                 event.minWorkers(),
@@ -69,7 +70,7 @@ record Job(
                 event.owner());
     }
 
-    Job to(JobState next, String why, long atMs) {
+    Job to(JobState next, Reason why, long atMs) {
         return with(priority, next, why, attempt, workers, maxWorkers, step, generation, atMs);
     }
 
@@ -115,14 +116,14 @@ record Job(
 
     /** Queued again. */
     Job resumed(boolean asNewChapter, long atMs) {
-        return to(JobState.QUEUED, "", atMs).chapter(asNewChapter);
+        return to(JobState.QUEUED, Reason.NONE, atMs).chapter(asNewChapter);
     }
 
     /** After the first step of a run: its workers' fingerprint is that of the job now. */
     Job running(JobEvent.Running event) {
         return at(event.step(), event.generation())
                 .withSteps(event.steps())
-                .to(JobState.RUNNING, "", event.atMs())
+                .to(JobState.RUNNING, Reason.NONE, event.atMs())
                 .chapter(false);
     }
 
@@ -155,7 +156,16 @@ record Job(
     Job launched(int nextAttempt, int granted, long atMs) {
         return state == JobState.STOPPING
                 ? with(priority, state, reason, nextAttempt, granted, maxWorkers, step, generation, changedMs)
-                : with(priority, JobState.STARTING, "", nextAttempt, granted, maxWorkers, step, generation, atMs);
+                : with(
+                        priority,
+                        JobState.STARTING,
+                        Reason.NONE,
+                        nextAttempt,
+                        granted,
+                        maxWorkers,
+                        step,
+                        generation,
+                        atMs);
     }
 
     Job widened(int granted) {
@@ -198,7 +208,7 @@ record Job(
     private Job with(
             int nextPriority,
             JobState nextState,
-            String nextReason,
+            Reason nextReason,
             int nextAttempt,
             int nextWorkers,
             int nextMax,

@@ -1,5 +1,7 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * What happened to jobs, as kept in the journal. Each event carries the {@code fence} of the scheduler that wrote it
  * and the wall-clock time. Fields are only ever added, with a meaning for their absence.
@@ -58,7 +60,21 @@ public sealed interface JobEvent {
 
     record Stopped(long fence, long atMs, String job, long step) implements JobEvent {}
 
-    record Failed(long fence, long atMs, String job, long step, String reason) implements JobEvent {}
+    /**
+     * The job failed.
+     *
+     * @param reason the cause in English
+     * @param cause absent: only the text is known
+     */
+    record Failed(long fence, long atMs, String job, long step, String reason, Reason cause) implements JobEvent {
+        public Failed {
+            cause = cause == null ? Reason.plain(reason) : cause;
+        }
+
+        static Failed of(long fence, long atMs, String job, long step, Reason cause) {
+            return new Failed(fence, atMs, job, step, cause.english(), cause);
+        }
+    }
 
     record Succeeded(long fence, long atMs, String job, long step) implements JobEvent {}
 

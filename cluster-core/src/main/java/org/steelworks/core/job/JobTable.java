@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen was written by a
@@ -126,7 +128,7 @@ final class JobTable {
         } else if (event instanceof JobEvent.Interrupted interrupted) {
             replace(
                     interrupted.job(),
-                    job -> job.to(JobState.STOPPED, "its node ended before it did", interrupted.atMs()));
+                    job -> job.to(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), interrupted.atMs()));
         } else if (event instanceof JobEvent.Revised revised) {
             replace(revised.job(), job -> job.revised(revised));
         } else if (event instanceof JobEvent.Resumed resumed) {
@@ -143,20 +145,20 @@ final class JobTable {
         return this;
     }
 
-    private static String stopping(Job job) {
-        return job.trains() ? "saves a checkpoint first" : "gives up the units in work; those that are done are kept";
+    private static Reason stopping(Job job) {
+        return job.trains() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
     private void end(JobEvent event) {
         if (event instanceof JobEvent.Stopped stopped) {
             replace(stopped.job(), job -> job.at(stopped.step(), job.generation())
-                    .to(JobState.STOPPED, "stopped on request", stopped.atMs()));
+                    .to(JobState.STOPPED, ReasonCode.STOPPED.of(), stopped.atMs()));
         } else if (event instanceof JobEvent.Failed failed) {
             replace(failed.job(), job -> job.at(failed.step(), job.generation())
-                    .to(JobState.FAILED, failed.reason(), failed.atMs()));
+                    .to(JobState.FAILED, failed.cause(), failed.atMs()));
         } else if (event instanceof JobEvent.Succeeded succeeded) {
             replace(succeeded.job(), job -> job.at(succeeded.step(), job.generation())
-                    .to(JobState.SUCCEEDED, "", succeeded.atMs()));
+                    .to(JobState.SUCCEEDED, Reason.NONE, succeeded.atMs()));
         }
     }
 

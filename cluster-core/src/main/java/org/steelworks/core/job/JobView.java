@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -11,7 +12,7 @@ import org.steelworks.core.spec.RunKind;
  * @param name what its owner calls it
  * @param kind what it does, as in the recipe
  * @param state where it stands
- * @param reason why it stands there, a sentence; empty where the state says it all
+ * @param cause why it stands there; empty where the state says it all
  * @param priority higher starts first
  * @param step last stable step, 0 before the first; units that are done, of a cleaning
  * @param steps steps of the recipe; units of a cleaning, 0 before they are known
@@ -32,7 +33,7 @@ public record JobView(
         String name,
         String kind,
         JobState state,
-        String reason,
+        Reason cause,
         int priority,
         long step,
         long steps,
@@ -73,7 +74,7 @@ public record JobView(
                 name,
                 kind,
                 state,
-                reason,
+                Reason.plain(reason),
                 priority,
                 step,
                 steps,
@@ -88,6 +89,11 @@ public record JobView(
                 owner,
                 0,
                 null);
+    }
+
+    /** The cause in English. */
+    public String reason() {
+        return cause.english();
     }
 
     /** See {@link RunKind#trains}. */

@@ -8,10 +8,12 @@ import java.util.Set;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Shows jobs to others: keeps why they wait, and tells watchers what changed since the last round. */
 final class JobWatch {
-    private final Map<JobId, String> waitReasons = new HashMap<>();
+    private final Map<JobId, Reason> waitReasons = new HashMap<>();
     private final Set<JobId> changed = new LinkedHashSet<>();
     private Set<ActorRef<JobView>> watchers = Set.of();
 
@@ -19,7 +21,7 @@ final class JobWatch {
         changed.add(job);
     }
 
-    void waitReasons(Map<JobId, String> reasons) {
+    void waitReasons(Map<JobId, Reason> reasons) {
         reasons.forEach((job, reason) -> {
             if (!reason.equals(waitReasons.get(job))) {
                 changed.add(job);
@@ -87,12 +89,12 @@ final class JobWatch {
     JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.Cleaned cleaned = slot == null ? null : slot.cleaned();
-        String waiting = slot == null ? "" : slot.waiting();
-        String reason = job.reason();
+        Reason waiting = slot == null ? Reason.NONE : slot.waiting();
+        Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {
-            reason = waitReasons.getOrDefault(job.id(), "is about to start");
+            reason = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
         } else if (slot != null && slot.crash() != null) {
-            reason = "its run ended, and is started again as soon as that can be written down";
+            reason = ReasonCode.RESTART_PENDING.of();
         } else if (job.state().active() && !waiting.isEmpty()) {
             reason = waiting;
         } else if (job.state() == JobState.RUNNING && cleaned != null) {

@@ -15,6 +15,8 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * The job scheduler's end of its journal: one write at a time. A journal that failed is opened again with growing pauses,
@@ -89,7 +91,7 @@ final class JournalLink {
     /** Whether the journal only does not answer, so far. */
     private boolean slow;
 
-    private String why = "";
+    private Reason why = Reason.NONE;
     private long sinceMs;
 
     JournalLink(
@@ -161,8 +163,8 @@ final class JournalLink {
     }
 
     /** Why no change is accepted, a sentence; empty while they are. */
-    String why() {
-        return accepting() ? "" : why;
+    Reason why() {
+        return accepting() ? Reason.NONE : why;
     }
 
     long sinceMs() {
@@ -209,7 +211,7 @@ final class JournalLink {
         state = State.READY;
         if (failing) {
             failing = false;
-            why = "";
+            why = Reason.NONE;
             sinceMs = clock.millis();
             context.getLog().info("The job journal takes writes again");
         }
@@ -234,7 +236,7 @@ final class JournalLink {
         looks++;
         looksWithout++;
         if (state == State.WRITING && looks == SLOW_LOOKS) {
-            fail("does not answer");
+            fail(ReasonCode.JOURNAL_SILENT.of(database.place()));
         }
         probe();
         boolean failed = state != State.WRITING && !accepting();
@@ -262,7 +264,7 @@ final class JournalLink {
     void onProbed(Probed probed) {
         probing = false;
         if (state == State.READY && !probed.fault().isEmpty()) {
-            fail(probed.fault());
+            fail(ReasonCode.JOURNAL_FAULT.of(database.place(), probed.fault()));
             state = State.DOWN;
             context.stop(journal);
         }
@@ -280,9 +282,9 @@ final class JournalLink {
         timers.cancel(new Calm());
         String device = deviceSays(cause);
         if (!device.isEmpty()) {
-            fail("takes no writes: " + device);
+            fail(ReasonCode.JOURNAL_REFUSES.of(database.place(), device));
         } else if (!failing || slow) {
-            fail("takes no writes: " + reason(cause));
+            fail(ReasonCode.JOURNAL_REFUSES.of(database.place(), reason(cause)));
         }
         long pauseMs = Math.min(LONGEST_PAUSE.toMillis(), FIRST_PAUSE.toMillis() << Math.min(failures, 10));
         failures++;
@@ -295,20 +297,18 @@ final class JournalLink {
         context.stop(journal);
         state = State.DOWN;
         ceded = true;
-        fail("is kept by the job scheduler of " + node
-                + " now. Where that is another cluster, both act on the same jobs: give all"
-                + " control nodes the same steel.cluster.seed-nodes and start them again");
+        fail(ReasonCode.JOURNAL_TAKEN.of(database.place(), node));
         timers.startSingleTimer(new Reopen(), AFTER_TAKE_OVER);
     }
 
-    private void fail(String what) {
+    private void fail(Reason next) {
         slow = state == State.WRITING;
         if (!failing) {
             failing = true;
             sinceMs = clock.millis();
             looksWithout = 0;
         }
-        String next = "the job journal (" + database.place() + ") " + what;
+
         if (!next.equals(why)) {
             why = next;
             context.getLog().warn("Jobs cannot be changed: {}; running jobs go on", why);

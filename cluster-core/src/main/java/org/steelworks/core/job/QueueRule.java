@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Who starts next, and why the others do not. Higher priority first, then in order of submission; nobody overtakes a job
@@ -36,33 +38,31 @@ final class QueueRule {
     record Grant(JobId job, int workers) {}
 
     /** Jobs to start, and for all the others a sentence. */
-    record Decision(List<Grant> grants, Map<JobId, String> reasons) {}
+    record Decision(List<Grant> grants, Map<JobId, Reason> reasons) {}
 
     /** @param shares what owners have; grants are added */
     static Decision decide(List<Waiting> queue, Capacity capacity, Shares shares) {
         List<Waiting> ordered = new ArrayList<>(queue);
         ordered.sort(Comparator.comparingInt(Waiting::priority).reversed().thenComparingLong(Waiting::order));
         List<Grant> grants = new ArrayList<>();
-        Map<JobId, String> reasons = new LinkedHashMap<>();
+        Map<JobId, Reason> reasons = new LinkedHashMap<>();
         int free = capacity.free();
         Waiting head = null;
         for (Waiting job : ordered) {
             if (job.minWorkers() > capacity.workers()) {
-                reasons.put(job.job(), tooSmall(job, capacity));
+                reasons.put(job.job(), ReasonCode.CLUSTER_TOO_SMALL.of(job.minWorkers(), capacity.workers()));
             } else if (capacity.running() + grants.size() >= capacity.maxRunning()) {
-                reasons.put(job.job(), "waits for a run to end: " + capacity.maxRunning() + " may run at once");
+                reasons.put(job.job(), ReasonCode.TOO_MANY_RUNS.of(capacity.maxRunning()));
             } else if (job.minWorkers() > shares.left(job.owner())) {
                 reasons.put(
                         job.job(),
-                        "waits for another run of the token '" + job.owner().name() + "', which may have "
-                                + count(job.owner().workers()) + " at once");
+                        ReasonCode.TOKEN_LIMIT.of(
+                                job.owner().name(), job.owner().workers()));
             } else if (head != null) {
-                reasons.put(job.job(), "waits behind job " + head.job() + " (priority " + head.priority() + ")");
+                reasons.put(job.job(), ReasonCode.QUEUED_AFTER.of(head.job(), head.priority()));
             } else if (job.minWorkers() > free) {
                 head = job;
-                reasons.put(
-                        job.job(),
-                        "needs " + count(job.minWorkers()) + ", " + free + " of " + capacity.workers() + " are free");
+                reasons.put(job.job(), ReasonCode.WORKERS_BUSY.of(job.minWorkers(), free, capacity.workers()));
             } else {
                 int most = Math.min(free, shares.left(job.owner()));
                 int workers = job.minWorkers() == 0 ? 0 : Math.min(job.maxWorkers(), most);
@@ -114,15 +114,5 @@ final class QueueRule {
             }
         }
         return grants;
-    }
-
-    private static String tooSmall(Waiting job, Capacity capacity) {
-        String has = capacity.workers() == 0 ? "none yet" : String.valueOf(capacity.workers());
-        return "needs " + count(job.minWorkers()) + ", the cluster has " + has
-                + ": start more, or lower cluster.workers.min";
-    }
-
-    private static String count(int workers) {
-        return workers + (workers == 1 ? " worker" : " workers");
     }
 }

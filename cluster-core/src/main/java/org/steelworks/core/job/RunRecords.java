@@ -96,6 +96,6 @@ final class RunRecords {
             return new JobEvent.Stopped(table.fence(), now, id, stopped.step());
         }
         RunUpdate.Failed failed = (RunUpdate.Failed) result;
-        return new JobEvent.Failed(table.fence(), now, id, failed.step(), failed.reason());
+        return JobEvent.Failed.of(table.fence(), now, id, failed.step(), failed.cause());
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.reason.Reason;
 
 /** The run of an active job as the scheduler sees it now: its actor, its latest progress, how it ended, its restarts. */
 final class RunSlot {
@@ -13,10 +14,10 @@ final class RunSlot {
     private RunUpdate.Progress progress;
     private RunUpdate.Cleaned cleaned;
     private RunUpdate.Regrouped group;
-    private long rolledBackTo = -1;
-    private boolean rolledBack;
+    private long continuesFrom = -1;
+    private boolean positionKnown;
     private long unrecordedLostSteps;
-    private String waiting = "";
+    private Reason waiting = Reason.NONE;
     private RunUpdate result;
     private Crash crash;
     private boolean restartDue;
@@ -74,17 +75,17 @@ final class RunSlot {
     void updated(RunUpdate update) {
         if (update instanceof RunUpdate.Progress next) {
             progress = next;
-            rolledBackTo = -1;
+            continuesFrom = -1;
         } else if (update instanceof RunUpdate.Regrouped next) {
             group = next;
-        } else if (update instanceof RunUpdate.RolledBack back) {
-            rolledBack = true;
-            rolledBackTo = back.step();
+        } else if (update instanceof RunUpdate.Continues back) {
+            positionKnown = true;
+            continuesFrom = back.step();
             unrecordedLostSteps += back.lostSteps();
         } else if (update instanceof RunUpdate.Cleaned next) {
             cleaned = next;
         } else if (update instanceof RunUpdate.Waiting next) {
-            waiting = next.reason();
+            waiting = next.cause();
         } else {
             result = update;
         }
@@ -124,7 +125,7 @@ final class RunSlot {
     }
 
     /** Why no step comes, empty while steps come. */
-    String waiting() {
+    Reason waiting() {
         return waiting;
     }
 
@@ -135,12 +136,12 @@ final class RunSlot {
         return progress == null ? stepAtRestart : progress.step();
     }
 
-    /** The step to show. Only a rollback takes it below {@code journalled}. */
+    /** The step to show. It is below {@code journalled} only if the run has said where it continues from. */
     long shownStep(long journalled) {
-        if (rolledBackTo >= 0) {
-            return rolledBackTo;
+        if (continuesFrom >= 0) {
+            return continuesFrom;
         }
-        return rolledBack ? step() : Math.max(journalled, step());
+        return positionKnown ? step() : Math.max(journalled, step());
     }
 
     /** The newest generation, null before a training run has reported one and for all other runs. */

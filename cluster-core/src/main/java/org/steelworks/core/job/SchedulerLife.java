@@ -24,6 +24,8 @@ import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobScheduler.Change;
 import org.steelworks.core.job.JobScheduler.Command;
 import org.steelworks.core.job.JobScheduler.Internal;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
@@ -326,10 +328,10 @@ final class SchedulerLife extends AbstractBehavior<Command> {
             RestartRule.Decision decision = restartOf(slot);
             long step = Math.max(job.step(), slot.step());
             if (decision.giveUp()) {
-                String reason = "the run ended " + decision.restarts() + " times at step " + step
-                        + " without a result: " + slot.crash().cause();
+                Reason reason = ReasonCode.RESTARTS_EXHAUSTED.of(
+                        decision.restarts(), step, slot.crash().cause());
                 write(
-                        List.of(new JobEvent.Failed(table.fence(), clock.millis(), id.value(), step, reason)),
+                        List.of(JobEvent.Failed.of(table.fence(), clock.millis(), id.value(), step, reason)),
                         () -> ended(id));
                 return true;
             }

@@ -1,5 +1,7 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * Whether jobs can be changed, told every 5 s and at each change to all who registered under {@link JobScheduler#NOTICES}.
  * Whoever hears none for 15 s has no job scheduler in its cluster.
@@ -9,4 +11,4 @@ package org.steelworks.core.job;
  * @param reason why not, a sentence; empty while they are
  * @param sinceMs wall-clock time since when it is so
  */
-public record SchedulerNotice(String node, boolean accepting, String reason, long sinceMs) implements JobMessage {}
+public record SchedulerNotice(String node, boolean accepting, Reason reason, long sinceMs) implements JobMessage {}

@@ -8,6 +8,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.protobuf.ClusterMessageSerializer;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
+import org.steelworks.core.reason.Reason;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -60,7 +61,7 @@ public final class JoinGate extends SerializerWithStringManifest {
                 roles.stream().filter(NodeSettings::isDuty).sorted().toList();
         String refusal = CertificateRule.refusal(certificate.get(), NodeSettings.nodeName(roles, "(none)"), duties);
         if (!refusal.isEmpty()) {
-            JoinRefusals.add(certificate.get().name(), refusal);
+            JoinRefusals.add(certificate.get().name(), Reason.plain(refusal));
             throw new NotSerializableException(join.node().address() + " may not join: " + refusal);
         }
     }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Nodes that the cluster did not let in lately, as this process has seen it; each tries again, see {@link Node}. One list for the
@@ -30,14 +31,14 @@ public final class JoinRefusals {
      * @param firstMs wall-clock time since when, milliseconds since 1970
      * @param lastNs when it last tried, of {@link System#nanoTime()}
      */
-    public record Refusal(String node, String reason, long firstMs, long lastNs) {
+    public record Refusal(String node, Reason reason, long firstMs, long lastNs) {
         private boolean lasts(long nowNs) {
             return nowNs - lastNs < LASTING.toNanos();
         }
     }
 
     /** Keeps it, and logs it where it is new. */
-    static void add(String node, String reason) {
+    static void add(String node, Reason reason) {
         long now = System.nanoTime();
         LAST.values().removeIf(refusal -> !refusal.lasts(now));
         Refusal before = LAST.get(node);
@@ -72,7 +73,7 @@ public final class JoinRefusals {
     public static String reason(String node) {
         return now().stream()
                 .filter(refusal -> refusal.node().equals(node))
-                .map(Refusal::reason)
+                .map(refusal -> refusal.reason().english())
                 .findFirst()
                 .orElse("");
     }

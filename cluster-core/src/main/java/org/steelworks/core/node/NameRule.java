@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Which members must go because of their names: workers are told apart by the name of their node, so two of one name mix them up. */
 final class NameRule {
@@ -13,7 +15,7 @@ final class NameRule {
     record Named(String node, String address) {}
 
     /** @param reason with what to do */
-    record Refused(Named member, String reason) {}
+    record Refused(Named member, Reason reason) {}
 
     /** @param members that are in the cluster or come in, the oldest first: it keeps its name */
     static List<Refused> refused(List<Named> members) {
@@ -23,11 +25,7 @@ final class NameRule {
             Named owner = owners.putIfAbsent(member.node(), member);
             if (owner != null) {
                 refused.add(new Refused(
-                        member,
-                        "the name " + member.node() + " of the node at " + member.address()
-                                + " is taken by the node at "
-                                + owner.address() + ": give one of them another name (steel cert node NAME, or"
-                                + " steel.node.name), or stop the other one"));
+                        member, ReasonCode.NAME_TAKEN.of(member.node(), member.address(), owner.address())));
             }
         }
         return refused;

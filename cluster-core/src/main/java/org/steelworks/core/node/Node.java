@@ -30,6 +30,7 @@ import org.apache.pekko.cluster.typed.Leave;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.protocol.WireProtocol;
+import org.steelworks.core.reason.Reason;
 
 /**
  * The control process of one machine: keeps an actor system that is a member of the cluster. A system that ends without
@@ -273,9 +274,9 @@ public final class Node implements AutoCloseable {
             return;
         }
         if (wasRefused()) {
-            String older = ProtocolRule.refusedByOlder(WireProtocol.version(), settings.name());
+            Reason older = ProtocolRule.refusedByOlder(WireProtocol.version(), settings.name());
             String known = JoinRefusals.reason(settings.name());
-            if (!nameTaken && (known.isEmpty() || known.equals(older))) {
+            if (!nameTaken && (known.isEmpty() || known.equals(older.english()))) {
                 JoinRefusals.add(settings.name(), older);
             }
             renewAfter(REFUSED_PAUSE);

@@ -6,6 +6,7 @@ import org.apache.pekko.cluster.ConfigValidation;
 import org.apache.pekko.cluster.Invalid;
 import org.apache.pekko.cluster.JoinConfigCompatChecker;
 import org.apache.pekko.cluster.Valid;
+import org.steelworks.core.reason.Reason;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -34,13 +35,13 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
     }
 
     private static ConfigValidation joining(Config cluster, Config own) {
-        String refusal = ProtocolRule.refusal(
+        Reason refusal = ProtocolRule.refusal(
                 text(own, PROTOCOL), text(own, NAME), text(cluster, PROTOCOL), text(cluster, NAME));
         if (refusal.isEmpty()) {
             return Valid.getInstance();
         }
         JoinRefusals.add(text(own, NAME), refusal);
-        return invalid(refusal);
+        return invalid(refusal.english());
     }
 
     private static ConfigValidation member(Config joining, Config own) {
@@ -49,10 +50,10 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
                     "it runs a version of steel without protocol numbers, which does not say its name either, and"
                             + " this cluster speaks protocol " + text(own, PROTOCOL)
                             + ": run the same version on the machine that cannot join";
-            JoinRefusals.add("of an older version", refusal);
+            JoinRefusals.add("of an older version", Reason.plain(refusal));
             return invalid(refusal);
         }
-        String refusal = ProtocolRule.refusal(
+        Reason refusal = ProtocolRule.refusal(
                 text(joining, PROTOCOL), text(joining, NAME), text(own, PROTOCOL), text(own, NAME));
         if (!refusal.isEmpty()) {
             JoinRefusals.add(text(joining, NAME), refusal);

@@ -1,5 +1,8 @@
 package org.steelworks.core.node;
 
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
 /** Whether a node and a cluster understand each other, and what to do where they do not. */
 final class ProtocolRule {
     private ProtocolRule() {}
@@ -12,19 +15,17 @@ final class ProtocolRule {
      * @param cluster protocol of the cluster; empty where its build is too old to say
      * @param member name of the member that it asked
      */
-    static String refusal(String joining, String node, String cluster, String member) {
+    static Reason refusal(String joining, String node, String cluster, String member) {
         if (joining.equals(cluster)) {
-            return "";
+            return Reason.NONE;
         }
-        return node + " speaks protocol " + joining + ", and the cluster "
-                + (cluster.isEmpty() ? "one of before there were numbers" : "of " + member + " " + cluster)
-                + ": run the same version of steel on both machines (steel version)";
+        return cluster.isEmpty()
+                ? ReasonCode.PROTOCOL_UNNUMBERED.of(node, joining)
+                : ReasonCode.PROTOCOL_DIFFERS.of(node, joining, member, cluster);
     }
 
     /** The reason when a member has refused the node without naming its own protocol, as members of older versions do. */
-    static String refusedByOlder(String joining, String node) {
-        return node + " speaks protocol " + joining
-                + ", and the cluster an older one, which its control node's log names"
-                + ": run the same version of steel on both machines (steel version)";
+    static Reason refusedByOlder(String joining, String node) {
+        return ReasonCode.PROTOCOL_OLDER.of(node, joining);
     }
 }

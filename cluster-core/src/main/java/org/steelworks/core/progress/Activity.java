@@ -1,24 +1,27 @@
 package org.steelworks.core.progress;
 
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
 /** What a worker is doing, as its heartbeats report it. */
 public enum Activity {
     /** Nothing runs on the device. The worker may be waiting for other workers. */
-    IDLE("waiting for other workers"),
+    IDLE(ReasonCode.ACTIVITY_IDLE),
     /** Nothing runs on the device because the tokens of the step have not arrived. */
-    WAITING_FOR_DATA("waiting for data"),
+    WAITING_FOR_DATA(ReasonCode.ACTIVITY_WAITING_FOR_DATA),
     /** The worker cannot continue until its part of a checkpoint is written. It watches that write itself. */
-    SAVING("writing a checkpoint"),
-    LOADING("loading weights"),
+    SAVING(ReasonCode.ACTIVITY_SAVING),
+    LOADING(ReasonCode.ACTIVITY_LOADING),
     /** Forward and backward passes, including rollouts and the reference model's pass. */
-    COMPUTING("computing gradients"),
-    VALIDATING("validating"),
+    COMPUTING(ReasonCode.ACTIVITY_COMPUTING),
+    VALIDATING(ReasonCode.ACTIVITY_VALIDATING),
     /** Gradient reduction, the optimizer update, or a digest of the weights. */
-    UPDATING("updating weights");
+    UPDATING(ReasonCode.ACTIVITY_UPDATING);
 
-    private final String text;
+    private final ReasonCode code;
 
-    Activity(String text) {
-        this.text = text;
+    Activity(ReasonCode code) {
+        this.code = code;
     }
 
     /** Whether an operation runs on the device thread and has to advance the progress counter. */
@@ -32,7 +35,7 @@ public enum Activity {
     }
 
     /** For people, such as {@code computing gradients}. */
-    public String text() {
-        return text;
+    public Reason reason() {
+        return code.of();
     }
 }

@@ -16,6 +16,7 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.KryoVocabulary;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.Judge;
 import org.steelworks.core.spec.AttentionSpec;
@@ -118,6 +119,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.Save.class,
                 WorkerProtocol.Opening.class,
                 WorkerProtocol.Reattach.class,
-                SlotProtocol.ExpelIfSilent.class);
+                SlotProtocol.ExpelIfSilent.class,
+                Reason.class);
     }
 }

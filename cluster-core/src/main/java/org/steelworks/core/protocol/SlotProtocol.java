@@ -5,6 +5,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Between a run's coordinator and the actors that own worker processes (slots), on whatever node they are. A slot serves
@@ -26,10 +27,10 @@ public final class SlotProtocol {
     public record Deliver(Member member, WorkerProtocol.ToWorker message) implements ToSlot {}
 
     /** Kill the process and start it again. */
-    public record Expel(Member member, String reason) implements ToSlot {}
+    public record Expel(Member member, Reason reason) implements ToSlot {}
 
     /** The same, unless the slot still hears the process: then the network was at fault, and the process keeps its state. */
-    public record ExpelIfSilent(Member member, String reason) implements ToSlot {}
+    public record ExpelIfSilent(Member member, Reason reason) implements ToSlot {}
 
     /** Serve the run no longer. */
     public record Release(RunId run, String reason) implements ToSlot {}
@@ -51,5 +52,5 @@ public final class SlotProtocol {
      *
      * @param crashed whether by a fault of its own rather than by a kill
      */
-    public record Exited(Member member, String reason, boolean crashed) implements FromSlot {}
+    public record Exited(Member member, Reason reason, boolean crashed) implements FromSlot {}
 }

@@ -10,6 +10,7 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.progress.Progress;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 
 /**
@@ -81,13 +82,13 @@ public final class WorkerProtocol {
     public record Opening(Member member, Progress progress) implements FromWorker {}
 
     /** It cannot take part. */
-    public record Refused(RunId run, Member member, String reason) implements FromWorker {}
+    public record Refused(RunId run, Member member, Reason reason) implements FromWorker {}
 
     /**
      * The control link works, and its data plane does not: it cannot take part until that is mended. Ahead of Stopped it is said after a
      * short wait already, and counts only where the generation ends because somebody was late.
      */
-    public record Unreached(RunId run, Member member, String reason) implements FromWorker {}
+    public record Unreached(RunId run, Member member, Reason reason) implements FromWorker {}
 
     /** Answer to Stop. */
     public record Stopped(RunId run, Member member, long number, StopReport report) implements FromWorker {}

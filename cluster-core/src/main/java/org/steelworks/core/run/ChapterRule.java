@@ -4,6 +4,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.ClusterSpec.OtherMachines;
 
 /**
@@ -18,14 +20,14 @@ final class ChapterRule {
 
     /** What the run is told. */
     sealed interface Decision {
-        String reason();
+        Reason reason();
     }
 
     /** The run stays in its chapter; workers of another fingerprint are refused. */
-    record Stay(String reason) implements Decision {}
+    record Stay(Reason reason) implements Decision {}
 
     /** A new chapter begins with workers of this fingerprint. */
-    record Begin(Fingerprint fingerprint, String reason) implements Decision {}
+    record Begin(Fingerprint fingerprint, Reason reason) implements Decision {}
 
     private ChapterRule() {}
 
@@ -39,25 +41,21 @@ final class ChapterRule {
      */
     static Decision decide(boolean asked, OtherMachines recipe, int own, List<Fingerprint> others, long aloneNs) {
         if (others.isEmpty()) {
-            return new Stay("no worker has another fingerprint than the run");
+            return new Stay(ReasonCode.NO_OTHER_FINGERPRINT.of());
         }
         if (!asked && recipe == OtherMachines.WAIT) {
-            return new Stay("--new-chapter lets the run go on with such workers, in a new chapter");
+            return new Stay(ReasonCode.CHAPTER_POSSIBLE.of());
         }
         long patienceNs = asked ? ASKED_NS : UNASKED_NS;
         if (own > 0) {
-            return new Stay("no new chapter begins while workers with the run's fingerprint are there");
+            return new Stay(ReasonCode.CHAPTER_NOT_NEEDED.of());
         }
         if (aloneNs < patienceNs) {
-            return new Stay("a new chapter begins with such workers unless one with the run's fingerprint comes within "
-                    + patienceNs / 1_000_000_000 + " s");
+            return new Stay(ReasonCode.CHAPTER_PENDING.of(patienceNs / 1_000_000_000));
         }
         Fingerprint most = mostCommon(others);
         return new Begin(
-                most,
-                (asked ? "a new chapter was asked for" : "cluster.other_machines is chapter")
-                        + " and no worker with the run's fingerprint has been there for " + patienceNs / 1_000_000_000
-                        + " s");
+                most, (asked ? ReasonCode.CHAPTER_ASKED : ReasonCode.CHAPTER_BY_RECIPE).of(patienceNs / 1_000_000_000));
     }
 
     /** The first one of those that are equally common. */

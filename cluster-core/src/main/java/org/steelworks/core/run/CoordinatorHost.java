@@ -4,6 +4,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.steelworks.core.reason.Reason;
 
 /** A coordinator as its files see it. */
 final class CoordinatorHost implements RunPorts.Host {
@@ -33,12 +34,12 @@ final class CoordinatorHost implements RunPorts.Host {
     }
 
     @Override
-    public void waiting(String reason) {
+    public void waiting(Reason reason) {
         self.tell(new RunCoordinator.FilesWait(reason));
     }
 
     @Override
-    public void publishFailed(long step, String why) {
+    public void publishFailed(long step, Reason why) {
         self.tell(new RunCoordinator.CheckpointFailed(step, why));
     }
 }

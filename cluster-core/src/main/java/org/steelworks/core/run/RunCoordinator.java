@@ -27,6 +27,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Coordinates one run: claims worker slots, forms generations, has decisions recorded and tells the job scheduler how it
@@ -55,7 +56,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     public record DataWait() implements Command {}
 
     /** Blocks come from elsewhere now; {@code reason} says from where and why. */
-    public record FeedMoved(String reason) implements Command {}
+    public record FeedMoved(Reason reason) implements Command {}
 
     private record Begin() implements Command {}
 
@@ -69,7 +70,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record BaseFound(RunPorts.FoundBase found) implements Command {}
 
-    record ChapterBegun(Chapter chapter, String reason) implements Command {}
+    record ChapterBegun(Chapter chapter, Reason reason) implements Command {}
 
     record DataPlaced(DataPlace place, RunPorts.DataEffect effect) implements Command {}
 
@@ -77,13 +78,13 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record FeedFailed(String reason) implements Command {}
 
-    record FilesWait(String reason) implements Command {}
+    record FilesWait(Reason reason) implements Command {}
 
     record CheckpointStored(long step) implements Command {}
 
     record CheckpointPublished(long step) implements Command {}
 
-    record CheckpointFailed(long step, String why) implements Command {}
+    record CheckpointFailed(long step, Reason why) implements Command {}
 
     private record Tick() implements Command {}
 

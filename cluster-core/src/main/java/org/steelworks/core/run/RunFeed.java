@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Whoever sends blocks of samples to the members of a run. Called by the run's coordinator; returns at once. The
@@ -15,7 +16,7 @@ public interface RunFeed {
     Endpoint endpoint();
 
     /** Why there, a sentence for the events; empty where it is the coordinator's own node as ever. */
-    String reason();
+    Reason reason();
 
     /**
      * A generation is in force; older ones need nothing any more. Said again to a new coordinator's feed.

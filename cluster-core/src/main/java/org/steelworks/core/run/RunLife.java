@@ -20,6 +20,8 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -70,8 +72,8 @@ final class RunLife implements CoordinatorPort {
     private boolean suspends;
     private long refusedNs = -1;
     private long withoutWorkersNs = -1;
-    private String filesWait = "";
-    private String waitingTold = "";
+    private Reason filesWait = Reason.NONE;
+    private Reason waitingTold = Reason.NONE;
     private RunUpdate result;
     private RunUpdate.Regrouped groupTold;
 
@@ -109,6 +111,9 @@ final class RunLife implements CoordinatorPort {
             machine.validationMissing(history.recorded());
         }
         this.stopWaits = state.stopRequested();
+        if (history.recorded() > 0) {
+            parent.tell(new RunUpdate.Continues(history.recorded(), 0));
+        }
         if (!feed.reason().isEmpty()) {
             event(fed(feed.reason()));
         }
@@ -165,7 +170,7 @@ final class RunLife implements CoordinatorPort {
                 slots.heldCount(),
                 Math.max(0, machine.accepted()),
                 assignment.setup().train().device().key(),
-                !waitingTold.isEmpty() ? waitingTold : plan == null ? "waiting for workers" : plan.reason());
+                !waitingTold.isEmpty() ? waitingTold.english() : plan == null ? "waiting for workers" : plan.reason());
     }
 
     /** After each input: tells feed, files and watchers what is new. */
@@ -210,8 +215,8 @@ final class RunLife implements CoordinatorPort {
                     machine.number(),
                     "",
                     step,
-                    "the run rolled back from step " + reached + " to step " + step));
-            parent.tell(new RunUpdate.RolledBack(step, reached - step));
+                    ReasonCode.ROLLED_BACK.of(reached, step, reached - step)));
+            parent.tell(new RunUpdate.Continues(step, reached - step));
         }
     }
 
@@ -229,7 +234,7 @@ final class RunLife implements CoordinatorPort {
             withoutWorkersNs = now;
         }
         boolean alone = withoutWorkersNs >= 0 && now - withoutWorkersNs >= WAITING_TOLD_NS;
-        String why = !filesWait.isEmpty() ? filesWait : machine.trouble();
+        Reason why = !filesWait.isEmpty() ? filesWait : machine.trouble();
         if (why.isEmpty() && alone) {
             why = slots.waitingFor(needed());
         }
@@ -243,7 +248,7 @@ final class RunLife implements CoordinatorPort {
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
         for (Member member : slots.listed(present)) {
-            machine.onMissing(member, "its node left the cluster or gave the slot up", nowNs());
+            machine.onMissing(member, ReasonCode.SLOT_GONE.of(), nowNs());
         }
         strangers.listed(present);
         claim();
@@ -273,7 +278,7 @@ final class RunLife implements CoordinatorPort {
             Member member = slots.memberOf(slot);
             letGo(slot, "the run goes on with fewer workers");
             if (member != null) {
-                machine.onExited(member, "let go: the run goes on with fewer workers", now);
+                machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
             }
         }
     }
@@ -306,7 +311,7 @@ final class RunLife implements CoordinatorPort {
         Member member = slots.memberOf(busy.slot());
         slots.rests(busy.slot(), nowNs());
         if (member != null) {
-            machine.onExited(member, "its slot serves run " + busy.run() + " now", nowNs());
+            machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
         }
     }
 
@@ -342,11 +347,11 @@ final class RunLife implements CoordinatorPort {
         if (turning) {
             return;
         }
-        Optional<String> difference = difference(offered.fingerprint());
+        Optional<Reason> difference = difference(offered.fingerprint());
         if (difference.isPresent()) {
             strangers.refused(slot, offered.fingerprint());
             ChapterRule.Decision decision = strangers.decide(slots.living(), nowNs());
-            refuse(slot, offered.member(), difference.get() + "; " + decision.reason());
+            refuse(slot, offered.member(), difference.get().and(decision.reason()));
             return;
         }
         Member older = slots.memberOf(slot);
@@ -358,39 +363,39 @@ final class RunLife implements CoordinatorPort {
     }
 
     /** Why a worker is none of the run's chapter. The first one of a run decides what its others must be. */
-    private Optional<String> difference(Fingerprint offered) {
+    private Optional<Reason> difference(Fingerprint offered) {
         if (chapter.fingerprint() != null) {
-            return chapter.fingerprint().difference(offered);
+            return chapter.fingerprint().mismatch(offered);
         }
         if (strangers.asked() && durable > 0) {
-            return Optional.of("neither folder nor journal say which fingerprint the run's steps have");
+            return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
         }
         chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
         steps.add(new Step(begun(chapter), () -> {}));
         return Optional.empty();
     }
 
-    private void refuse(ActorRef<ToSlot> slot, Member member, String why) {
+    private void refuse(ActorRef<ToSlot> slot, Member member, Reason why) {
         goesOnWithout(member, why);
         slots.refused(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why));
+        slot.tell(new SlotProtocol.Release(run, why.english()));
     }
 
     /** The run goes on without it, and asks again after a while: whoever mends a network tells nobody. */
-    private void keepOut(ActorRef<ToSlot> slot, Member member, String why) {
+    private void keepOut(ActorRef<ToSlot> slot, Member member, Reason why) {
         goesOnWithout(member, why);
         slots.keptOut(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why));
+        slot.tell(new SlotProtocol.Release(run, why.english()));
     }
 
-    private void goesOnWithout(Member member, String why) {
+    private void goesOnWithout(Member member, Reason why) {
         machine.onExited(member, why, nowNs());
         event(new RunNotice(
                 RunNotice.Type.EXPELLED,
                 machine.number(),
                 member.worker().toString(),
                 Math.max(0, machine.accepted()),
-                "refused: " + why,
+                ReasonCode.REFUSED.of(why),
                 Double.NaN));
     }
 
@@ -443,9 +448,9 @@ final class RunLife implements CoordinatorPort {
         if (doubt != null && !turning && result == null) {
             turning = true;
             context.pipeToSelf(
-                    ports.distrust(chapter, doubt.trusted(), doubt.reason()),
+                    ports.distrust(chapter, doubt.trusted(), doubt.reason().english()),
                     (next, failure) -> failure == null
-                            ? new RunCoordinator.ChapterBegun(next, "the steps since are computed again")
+                            ? new RunCoordinator.ChapterBegun(next, ReasonCode.STEPS_RECOMPUTED.of())
                             : new RunCoordinator.FilesFailed("going back to a state that is not in doubt", failure));
         }
     }
@@ -463,7 +468,7 @@ final class RunLife implements CoordinatorPort {
     }
 
     /** The files are in the next chapter. Who was refused is asked again. */
-    void onChapter(Chapter next, String why) {
+    void onChapter(Chapter next, Reason why) {
         if (result != null) {
             return;
         }
@@ -482,27 +487,29 @@ final class RunLife implements CoordinatorPort {
                     machine.number(),
                     "",
                     next.step(),
-                    "chapter " + next.number() + " begins behind step " + next.step() + ": " + next.differs() + "; "
-                            + why));
+                    ReasonCode.CHAPTER.of(
+                            next.number(),
+                            next.step(),
+                            Reason.plain(next.differs()).and(why))));
             claim();
         }));
     }
 
     private void failWhenAllRefuse() {
         boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING && !turning && !strangers.mayJoin();
-        String refusals = waits ? slots.allRefused() : "";
+        Reason refusals = waits ? slots.allRefused() : Reason.NONE;
         if (refusals.isEmpty() || result != null) {
             refusedNs = -1;
         } else if (refusedNs < 0) {
             refusedNs = nowNs();
         } else if (nowNs() - refusedNs >= REFUSED_NS) {
-            giveUp("no worker can take part: " + refusals);
+            giveUp(ReasonCode.ALL_REFUSED.of(refusals));
         }
     }
 
     void onRecorded(RunPorts.Outcome outcome) {
         if (outcome instanceof RunPorts.Differs differs) {
-            giveUp(differs.reason());
+            giveUp(Reason.plain(differs.reason()));
             return;
         }
         RunProgress progress = ((RunPorts.Durable) outcome).progress();
@@ -522,12 +529,12 @@ final class RunLife implements CoordinatorPort {
     /** What the data are will not change by itself: the run is saved and ends, and can be resumed once they are mended. */
     void onFeedFailed(String reason) {
         if (result == null) {
-            machine.onFailure("no blocks can be fed: " + reason, nowNs());
+            machine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
         }
     }
 
     /** Why files take no steps at present; empty once they do. */
-    void onFilesWait(String reason) {
+    void onFilesWait(Reason reason) {
         filesWait = reason;
     }
 
@@ -539,14 +546,14 @@ final class RunLife implements CoordinatorPort {
     }
 
     /** Another node feeds the run: members hear of it with the next generation. */
-    void onFeedMoved(String reason) {
+    void onFeedMoved(Reason reason) {
         if (result == null) {
             event(fed(reason));
             machine.onFeedMoved(reason, nowNs());
         }
     }
 
-    private RunNotice fed(String reason) {
+    private RunNotice fed(Reason reason) {
         return RunNotice.of(RunNotice.Type.FEED, machine.number(), "", Math.max(0, machine.accepted()), reason);
     }
 
@@ -559,13 +566,13 @@ final class RunLife implements CoordinatorPort {
 
     private void dataEvent(RunNotice.Type type, DataPlace place, String said) {
         if (!said.isEmpty()) {
-            event(RunNotice.of(type, place.generation(), "", place.step(), said));
+            event(RunNotice.of(type, place.generation(), "", place.step(), Reason.plain(said)));
         }
     }
 
     void onBaseFound(RunPorts.FoundBase found) {
         if (found.base() == null) {
-            giveUp(found.reason() + ". Put the checkpoint back, or go on in a new chapter with --new-chapter");
+            giveUp(ReasonCode.CANNOT_RESUME.of(found.reason()));
             return;
         }
         if (machine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
@@ -582,7 +589,7 @@ final class RunLife implements CoordinatorPort {
         machine.onPublished(step, nowNs());
     }
 
-    void onPublishFailed(long step, String why) {
+    void onPublishFailed(long step, Reason why) {
         machine.onPublishFailed(step, why, nowNs());
     }
 
@@ -649,12 +656,12 @@ final class RunLife implements CoordinatorPort {
     }
 
     @Override
-    public void expel(Member member, String reason) {
+    public void expel(Member member, Reason reason) {
         expel(member, new SlotProtocol.Expel(member, reason));
     }
 
     @Override
-    public void expelIfSilent(Member member, String reason) {
+    public void expelIfSilent(Member member, Reason reason) {
         expel(member, new SlotProtocol.ExpelIfSilent(member, reason));
     }
 
@@ -745,13 +752,13 @@ final class RunLife implements CoordinatorPort {
     }
 
     @Override
-    public void failed(String reason) {
+    public void failed(Reason reason) {
         long step = Math.max(0, durable);
-        end(step, false, new RunUpdate.Failed(step, reason), reason);
+        end(step, false, new RunUpdate.Failed(step, reason), reason.english());
     }
 
     /** Without a checkpoint: no worker has state, or what it has is in doubt. */
-    private void giveUp(String reason) {
+    private void giveUp(Reason reason) {
         event(new RunNotice(
                 RunNotice.Type.FAILED, machine.number(), "", Math.max(0, machine.accepted()), reason, Double.NaN));
         failed(reason);

@@ -12,6 +12,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.machine.RunNotice;
 
@@ -48,7 +49,7 @@ public interface RunPorts {
     record DataEffect(String added, String mixed) {}
 
     /** Where a generation without holders starts, and why there; no base where there is nothing to go on from. */
-    record FoundBase(Base base, String reason) {}
+    record FoundBase(Base base, Reason reason) {}
 
     /** What became of decisions. */
     sealed interface Outcome {}
@@ -71,10 +72,10 @@ public interface RunPorts {
         void published(long step);
 
         /** From any thread: why recorded steps do not get onto the disk, or empty once they do. */
-        void waiting(String reason);
+        void waiting(Reason reason);
 
         /** From any thread: there is no checkpoint of this step. */
-        void publishFailed(long step, String why);
+        void publishFailed(long step, Reason why);
     }
 
     /** Opens or creates the files; the first call. */

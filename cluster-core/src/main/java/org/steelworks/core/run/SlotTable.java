@@ -11,6 +11,8 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * The worker slots of the cluster as one run sees them: which it claims, which serve it, and who lives there. No more
@@ -44,7 +46,7 @@ final class SlotTable {
         private long sinceNs;
         private WorkerId worker;
         private Member member;
-        private String refusal = "";
+        private Reason refusal = Reason.NONE;
         private long restNs = REST_NS;
         private int keptOut;
 
@@ -56,7 +58,7 @@ final class SlotTable {
             claim = next;
             sinceNs = nowNs;
             restNs = REST_NS;
-            refusal = "";
+            refusal = Reason.NONE;
             if (next != Claim.HELD) {
                 member = null;
             }
@@ -159,21 +161,21 @@ final class SlotTable {
     }
 
     /** The slot's worker cannot take part at present. */
-    void keptOut(ActorRef<ToSlot> ref, String why, long nowNs) {
+    void keptOut(ActorRef<ToSlot> ref, Reason why, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
             slot.to(Claim.RESTING, nowNs);
             slot.restNs = KEPT_OUT_NS << Math.min(slot.keptOut++, KEPT_OUT_DOUBLINGS);
-            slot.refusal = slot.worker + ": " + why;
+            slot.refusal = ReasonCode.NAMED.of(slot.worker, why);
         }
     }
 
     /** The slot's worker cannot take part in this run, whatever happens. */
-    void refused(ActorRef<ToSlot> ref, String why, long nowNs) {
+    void refused(ActorRef<ToSlot> ref, Reason why, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
             slot.to(Claim.REFUSED, nowNs);
-            slot.refusal = slot.worker + ": " + why;
+            slot.refusal = ReasonCode.NAMED.of(slot.worker, why);
         }
     }
 
@@ -264,26 +266,26 @@ final class SlotTable {
     }
 
     /** Why no slot at all can serve this run: all there are refused. Empty while that is not so. */
-    String allRefused() {
+    Reason allRefused() {
         boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == Claim.REFUSED);
-        return all
-                ? String.join("; ", inOrder().stream().map(slot -> slot.refusal).toList())
-                : "";
+        return all ? refusals() : Reason.NONE;
+    }
+
+    private Reason refusals() {
+        return Reason.all(inOrder().stream().map(slot -> slot.refusal).toList());
     }
 
     /** What a run that has no workers waits for, in a sentence. */
-    String waitingFor(int needed) {
+    Reason waitingFor(int needed) {
         if (slots.isEmpty()) {
-            return "waits for workers: the cluster has no slot whose process runs; see their last failure in the status";
+            return ReasonCode.NO_SLOTS.of();
         }
         long living =
                 slots.values().stream().filter(slot -> slot.member != null).count();
-        List<String> refusals = inOrder().stream()
-                .map(slot -> slot.refusal)
-                .filter(refusal -> !refusal.isEmpty())
-                .toList();
-        return "waits for workers: " + living + " of the cluster's " + slots.size() + " slots are ready, it needs "
-                + needed + (refusals.isEmpty() ? "" : "; refused: " + String.join("; ", refusals));
+        Reason refusals = refusals();
+        return ReasonCode.WAITS_FOR_WORKERS
+                .of(living, slots.size(), needed)
+                .and(refusals.isEmpty() ? refusals : ReasonCode.REFUSED.of(refusals));
     }
 
     private Slot find(Member member) {

@@ -12,7 +12,7 @@ class BlameRuleTest {
         BlameRule rule = BlameRule.decide(3, List.of(new Complaint(0, List.of(2)), new Complaint(1, List.of(2))), 1);
 
         assertThat(rule.excluded()).contains(2);
-        assertThat(rule.reason()).contains("member 2");
+        assertThat(rule.reason().english()).contains("member 2");
     }
 
     @Test

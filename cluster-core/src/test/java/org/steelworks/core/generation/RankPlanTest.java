@@ -32,7 +32,7 @@ class RankPlanTest {
         RankPlan plan = RankPlan.of(leaves, members);
 
         assertThat(sizes(plan)).isEqualTo(sizes);
-        assertThat(plan.reason()).endsWith(roots + " subtree roots");
+        assertThat(plan.reason().english()).contains(roots + " subtree root");
         int next = 0;
         for (var range : plan.ranges()) {
             assertThat(range.from()).isEqualTo(next);
@@ -74,7 +74,7 @@ class RankPlanTest {
         }
 
         assertThat(longest + between / 2.0).isEqualTo(12 + 5 / 2.0);
-        assertThat(plan.reason()).contains("5 of 3 machines'");
+        assertThat(plan.reason().english()).contains("3 machines exchange 5 subtree roots");
     }
 
     @Test

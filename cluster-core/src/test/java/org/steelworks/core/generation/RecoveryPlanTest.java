@@ -68,9 +68,9 @@ class RecoveryPlanTest {
         RecoveryPlan plan = RecoveryPlan.of(List.of(report(7, 7, 3, 0), report(-1, -1, 0)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isNegative();
-        assertThat(plan.reason()).isEqualTo("bucket 1 has no holder at step 7 any more");
+        assertThat(plan.reason()).hasToString("bucket 1 has no holder at step 7 any more");
         assertThat(RecoveryPlan.of(List.of(report(-1, -1, 0)), null, 0, BUCKETS).reason())
-                .isEqualTo("no member has state of the run");
+                .hasToString("no member has state of the run");
     }
 
     @Test

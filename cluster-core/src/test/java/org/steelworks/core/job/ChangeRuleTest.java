@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 
 class ChangeRuleTest {
     private static final String ID = "pretrain-0001";
@@ -27,7 +28,7 @@ class ChangeRuleTest {
                     case RUNNING -> new JobEvent.Running(1, 7, ID, 1, 1, 0);
                     case STOPPING -> new JobEvent.StopAsked(1, 7, ID);
                     case STOPPED -> new JobEvent.Stopped(1, 7, ID, 9);
-                    case FAILED -> new JobEvent.Failed(1, 7, ID, 9, "why");
+                    case FAILED -> JobEvent.Failed.of(1, 7, ID, 9, Reason.plain("why"));
                     case SUCCEEDED -> new JobEvent.Succeeded(1, 7, ID, 100);
                 };
         if (last != null) {

@@ -27,6 +27,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Accepted;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobAnswer.Refused;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Faults;
@@ -129,7 +130,7 @@ class JobSchedulerActorTest {
         assertThat(job.dir()).isEqualTo(folder.resolve("jobs/pretrain-0001").toString());
         assertThat(views.fishForMessage(
                         DEADLINE,
-                        view -> view.reason().contains("none yet")
+                        view -> view.reason().contains("the cluster has 0")
                                 ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
                                 : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore()))
                 .isNotEmpty();
@@ -316,7 +317,7 @@ class JobSchedulerActorTest {
         await(JobState.RUNNING);
 
         run.replyTo().tell(new RunUpdate.Regrouped(5, List.of("a/w0", "b/w0"), "cpu"));
-        run.replyTo().tell(new RunUpdate.RolledBack(10, 3));
+        run.replyTo().tell(new RunUpdate.Continues(10, 3));
         views.awaitAssert(DEADLINE, () -> assertThat(figures()).containsExactly(10L, 5L, 2L, 3L));
 
         kit.shutdownTestKit();
@@ -324,7 +325,7 @@ class JobSchedulerActorTest {
         RunRequest again = launched();
         assertThat(figures()).endsWith(5L, 2L, 3L);
         again.replyTo().tell(new RunUpdate.Regrouped(6, List.of("a/w0"), "cpu"));
-        again.replyTo().tell(new RunUpdate.RolledBack(10, 4));
+        again.replyTo().tell(new RunUpdate.Continues(10, 4));
         again.replyTo().tell(new RunUpdate.Finished(20));
         await(JobState.SUCCEEDED);
         assertThat(figures()).containsExactly(20L, 6L, 1L, 7L);
@@ -414,7 +415,7 @@ class JobSchedulerActorTest {
         assertThat(run.workers()).isZero();
         JobView.Cleaning far = new JobView.Cleaning(10, 40, 7, 5, 3, 60.0);
 
-        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, far, "10 of 40 bytes"));
+        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, far, Reason.plain("10 of 40 bytes")));
         JobView running = await(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(1);
         assertThat(running.steps()).isEqualTo(4);
@@ -486,7 +487,7 @@ class JobSchedulerActorTest {
         holds = true;
         begin();
         scheduler.tell(new JobScheduler.WorkersCounted(3));
-        assertThat(await(JobState.STOPPED).reason()).isEqualTo("its node ended before it did");
+        assertThat(await(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
 
         Path moved = folder.resolve("moved");
         JobView revised = ((Accepted) revise(RECIPE + "cluster: {workers: {min: 2, max: 3}}\n", moved)).job();

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobSerializationTest {
@@ -39,7 +41,12 @@ class JobSerializationTest {
                 new JobEvent.Regrouped(1, 2, "j", 3, 4, 5),
                 new JobEvent.StopAsked(1, 2, "j"),
                 new JobEvent.Stopped(1, 2, "j", 3),
-                new JobEvent.Failed(1, 2, "j", 3, "because"),
+                JobEvent.Failed.of(
+                        1,
+                        2,
+                        "j",
+                        3,
+                        ReasonCode.RUN_FAILS.of(ReasonCode.NO_HEARTBEAT.of(4)).with(Reason.plain("x"))),
                 new JobEvent.Succeeded(1, 2, "j", 3),
                 new JobEvent.Interrupted(1, 2, "j"),
                 new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
@@ -75,6 +82,18 @@ class JobSerializationTest {
     }
 
     @Test
+    void shouldReadAFailureThatWasStoredWithoutACode() {
+        Serialization serialization = SerializationExtension.get(kit.system());
+        byte[] stored = "{\"fence\":1,\"atMs\":2,\"job\":\"j\",\"step\":3,\"reason\":\"no disk\"}"
+                .getBytes(StandardCharsets.UTF_8);
+        assertThat(serialization
+                        .deserialize(stored, JobEvent.Failed.class)
+                        .get()
+                        .cause())
+                .isEqualTo(Reason.plain("no disk"));
+    }
+
+    @Test
     void shouldBringRequestsAndAnswersBack() {
         var replyTo = kit.createTestProbe(JobAnswer.class).getRef();
         JobView view = new JobView(
@@ -82,7 +101,7 @@ class JobSerializationTest {
                 "n",
                 "pretrain",
                 JobState.RUNNING,
-                "",
+                Reason.NONE,
                 0,
                 1,
                 2,
@@ -113,7 +132,7 @@ class JobSerializationTest {
         kit.serializationTestKit().verifySerialization(new JobScheduler.Delete(new JobId("j"), replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Suspend(replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Suspended(List.of(new JobId("j"))), true);
-        kit.serializationTestKit().verifySerialization(new SchedulerNotice("n", false, "why", 7), true);
+        kit.serializationTestKit().verifySerialization(new SchedulerNotice("n", false, Reason.plain("why"), 7), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Accepted(view, true), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.GetRecipe(new JobId("j"), replyTo), true);

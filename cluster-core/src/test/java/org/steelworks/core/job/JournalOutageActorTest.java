@@ -35,6 +35,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Accepted;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobAnswer.Refused;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.Faults;
 
@@ -154,18 +155,20 @@ class JournalOutageActorTest {
         assertThat(refused.reason()).contains("journal").contains("No space left on device");
         assertThat(refused.hint()).contains("Free space");
         SchedulerNotice notice = notice(false);
-        assertThat(notice.reason()).contains("No space left on device");
+        assertThat(notice.reason().english()).contains("No space left on device");
         scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
         assertThat(((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job().state())
                 .as("jobs are shown as they were")
                 .isEqualTo(JobState.STARTING);
-        run.replyTo().tell(new RunUpdate.Cleaned(1, 4, new JobView.Cleaning(1, 4, 1, 1, 1, null), "a quarter"));
+        run.replyTo()
+                .tell(new RunUpdate.Cleaned(
+                        1, 4, new JobView.Cleaning(1, 4, 1, 1, 1, null), Reason.plain("a quarter")));
         run.replyTo().tell(new RunUpdate.Finished(4));
 
         database = Database.SERVES;
 
         assertThat(await(JobState.SUCCEEDED).step()).isEqualTo(4);
-        assertThat(notice(true).reason()).isEmpty();
+        assertThat(notice(true).reason().english()).isEmpty();
         Accepted accepted = (Accepted) submit("second");
         assertThat(accepted.created()).isTrue();
         assertThat(accepted.job().id().value()).isEqualTo("prepare-0002");
@@ -238,7 +241,7 @@ class JournalOutageActorTest {
 
         database = Database.SERVES;
 
-        assertThat(notice(false).reason()).contains("pekko://steel@127.0.0.1:1");
+        assertThat(notice(false).reason().english()).contains("pekko://steel@127.0.0.1:1");
         assertThat(((Refused) answers.receiveMessage(DEADLINE)).cause()).isEqualTo(Cause.UNAVAILABLE);
     }
 }

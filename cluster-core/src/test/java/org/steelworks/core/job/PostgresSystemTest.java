@@ -116,7 +116,7 @@ class PostgresSystemTest {
             SchedulerNotice away = jobs.awaitNotice(notice -> !notice.accepting());
             server.serve();
 
-            assertThat(away.reason()).contains("127.0.0.1");
+            assertThat(away.reason().english()).contains("127.0.0.1");
             jobs.awaitNotice(SchedulerNotice::accepting);
         }
     }
@@ -152,9 +152,9 @@ class PostgresSystemTest {
 
                 // nobody changes a job: it is told by the database
                 SchedulerNotice ceded =
-                        first.awaitNotice(notice -> notice.reason().contains("second"));
+                        first.awaitNotice(notice -> notice.reason().english().contains("second"));
 
-                assertThat(ceded.reason()).contains("steel.cluster.seed-nodes");
+                assertThat(ceded.reason().english()).contains("steel.cluster.seed-nodes");
                 assertThat(((JobAnswer.Refused) first.submit("one")).reason()).contains("second");
                 assertThat(second.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
             }

@@ -31,7 +31,7 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1), new Grant(A, 1));
-        assertThat(decision.reasons()).containsEntry(C, "needs 1 worker, 0 of 2 are free");
+        assertThat(sentences(decision)).containsEntry(C, "the job needs 1 worker, 0 of 2 are free");
     }
 
     @Test
@@ -52,9 +52,9 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).isEmpty();
-        assertThat(decision.reasons())
-                .containsEntry(A, "needs 4 workers, 2 of 4 are free")
-                .containsEntry(B, "waits behind job a (priority 3)");
+        assertThat(sentences(decision))
+                .containsEntry(A, "the job needs 4 workers, 2 of 4 are free")
+                .containsEntry(B, "the job is queued after job a (priority 3)");
     }
 
     @Test
@@ -65,8 +65,9 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(B, 1));
-        assertThat(decision.reasons())
-                .containsEntry(A, "needs 8 workers, the cluster has 2: start more, or lower cluster.workers.min");
+        assertThat(sentences(decision))
+                .containsEntry(
+                        A, "the job needs 8 workers, the cluster has 2: start more, or lower cluster.workers.min");
     }
 
     @Test
@@ -77,7 +78,7 @@ class QueueRuleTest {
                 new Shares());
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 0));
-        assertThat(decision.reasons()).containsEntry(B, "waits for a run to end: 2 may run at once");
+        assertThat(sentences(decision)).containsEntry(B, "the job waits for a run to end: 2 may run at once");
     }
 
     @Test
@@ -117,9 +118,9 @@ class QueueRuleTest {
         Decision decision = QueueRule.decide(queue, capacity, shares);
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 2), new Grant(C, 2));
-        assertThat(decision.reasons())
-                .containsOnly(
-                        Map.entry(B, "waits for another run of the token 'ada', which may have 3 workers at once"));
+        assertThat(sentences(decision))
+                .containsOnly(Map.entry(
+                        B, "the job waits for another run of the token 'ada', which may have 3 workers at once"));
         assertThat(QueueRule.widen(runs, decision, queue, capacity, shares))
                 .as("what is free goes to whom it may")
                 .containsExactly(new Grant(new JobId("s"), 5));
@@ -165,8 +166,14 @@ class QueueRuleTest {
                         .orElse("-"))
                 .collect(Collectors.joining(" "));
         assertThat(given).isEqualTo(grants);
-        assertThat(decision.reasons())
+        assertThat(sentences(decision))
                 .as("everybody else has a reason")
                 .hasSize(queue.size() - decision.grants().size());
+    }
+
+    private static Map<JobId, String> sentences(QueueRule.Decision decision) {
+        return decision.reasons().entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> entry.getValue().english()));
     }
 }

@@ -16,7 +16,7 @@ class NameRuleTest {
                 .singleElement()
                 .satisfies(refused -> {
                     assertThat(refused.member()).isEqualTo(second);
-                    assertThat(refused.reason())
+                    assertThat(refused.reason().english())
                             .contains("gpu-2")
                             .contains("10.0.0.3:7701 is taken by the node at 10.0.0.2:7701");
                 });

@@ -32,8 +32,8 @@ class ProtocolCheckTest {
                 .as("what the member shows")
                 .filteredOn(refusal -> refusal.node().equals("check-2"))
                 .singleElement()
-                .satisfies(
-                        refusal -> assertThat(refusal.reason()).contains("3.1").contains("4.1"));
+                .satisfies(refusal ->
+                        assertThat(refusal.reason().english()).contains("3.1").contains("4.1"));
 
         assertThat(new ProtocolCheck().check(MEMBER, all(joining)))
                 .isInstanceOfSatisfying(Invalid.class, invalid -> assertThat(invalid.toString())

@@ -36,6 +36,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.Faults;
@@ -132,8 +133,8 @@ class JobsInRecoveryActorTest {
                     }
 
                     @Override
-                    public String reason() {
-                        return "";
+                    public Reason reason() {
+                        return Reason.NONE;
                     }
 
                     @Override

@@ -18,6 +18,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.machine.RunNotice;
 
@@ -146,7 +147,7 @@ final class MemoryPorts implements RunPorts {
         synchronized (disk) {
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             Base base = newest == 0 ? Base.initial() : Base.checkpoint(newest, newest, "step-" + newest);
-            return CompletableFuture.completedFuture(new FoundBase(base, "newest is " + newest));
+            return CompletableFuture.completedFuture(new FoundBase(base, Reason.plain("newest is " + newest)));
         }
     }
 

@@ -37,6 +37,8 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.machine.CoordinatorMachine;
@@ -115,8 +117,8 @@ class RunCoordinatorActorTest {
             }
 
             @Override
-            public String reason() {
-                return feedReason;
+            public Reason reason() {
+                return Reason.plain(feedReason);
             }
 
             @Override
@@ -165,7 +167,7 @@ class RunCoordinatorActorTest {
     private RunUpdate rollback() {
         return parent.fishForMessage(
                         DEADLINE,
-                        update -> update instanceof RunUpdate.RolledBack
+                        update -> update instanceof RunUpdate.Continues back && back.lostSteps() > 0
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore())
                 .get(0);
@@ -352,7 +354,8 @@ class RunCoordinatorActorTest {
         awaitRecorded(3);
 
         feedStream = 77;
-        coordinator.tell(new RunCoordinator.FeedMoved("data-1 does not answer; blocks come from data-2 now"));
+        coordinator.tell(
+                new RunCoordinator.FeedMoved(Reason.plain("data-1 does not answer; blocks come from data-2 now")));
 
         awaitRunning(2);
         GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
@@ -384,7 +387,7 @@ class RunCoordinatorActorTest {
         launch(2, 2);
 
         await().atMost(DEADLINE).until(() -> status().members().size() == 2 && status().generation() > 1);
-        assertThat(rollback()).isEqualTo(new RunUpdate.RolledBack(0, 3));
+        assertThat(rollback()).isEqualTo(new RunUpdate.Continues(0, 3));
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.ROLLBACK);
         advance(LAST);
@@ -408,7 +411,7 @@ class RunCoordinatorActorTest {
                 .contains("'2'")
                 .contains("'1'");
         assertThat(read(() -> disk.events.stream().map(RunNotice::reason).toList()))
-                .anyMatch(reason -> reason.startsWith("refused: fingerprint item 'threads'"));
+                .anyMatch(reason -> reason.startsWith("the worker was refused: fingerprint item 'threads'"));
         worker(FINGERPRINT);
         awaitRunning(1);
     }
@@ -445,7 +448,7 @@ class RunCoordinatorActorTest {
                         .toList()))
                 .singleElement()
                 .asString()
-                .startsWith("chapter 2 begins behind step 4: threads was 1, now 2; ");
+                .startsWith("chapter 2 begins after step 4: threads was 1, now 2; ");
 
         kit.stop(coordinator, DEADLINE);
         first.die();
@@ -473,14 +476,14 @@ class RunCoordinatorActorTest {
         workers.get(1).doubt();
 
         awaitRunning(2);
-        String why = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 behind"
-                + " step 4: memory of one of them changed by itself, after step 3";
+        String why = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
+                + " step 4: the memory of one of them was corrupted after step 3";
         assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, why));
         assertThat(read(() -> disk.generations.get(disk.generations.size() - 1)).base())
                 .isEqualTo(Base.initial());
         assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
-        assertThat(rollback()).isEqualTo(new RunUpdate.RolledBack(0, 3));
+        assertThat(rollback()).isEqualTo(new RunUpdate.Continues(0, 3));
         advance(LAST);
         assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
         assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
@@ -579,7 +582,7 @@ class RunCoordinatorActorTest {
             feedFailed.accept("shards/a.bin was removed");
         }
 
-        assertThat(end()).isEqualTo(new RunUpdate.Failed(4, "no blocks can be fed: shards/a.bin was removed"));
+        assertThat(end()).isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
         assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
     }
 
@@ -591,7 +594,7 @@ class RunCoordinatorActorTest {
         awaitRunning(1);
 
         synchronized (disk) {
-            disk.host.publishFailed(3, "No space left on device");
+            disk.host.publishFailed(3, Reason.plain("No space left on device"));
         }
         awaitWaiting(reason -> reason.startsWith("the checkpoint of step 3 could not be written: No space left"));
         assertThat(status().reason()).contains("No space left on device");
@@ -712,8 +715,8 @@ class RunCoordinatorActorTest {
         }
 
         assertThat(end())
-                .isEqualTo(
-                        new RunUpdate.Failed(0, "no blocks can be fed: shards/a.bin was changed while it was in use"));
+                .isEqualTo(new RunUpdate.Failed(
+                        0, ReasonCode.FEED_FAILED.of("shards/a.bin was changed while it was in use")));
     }
 
     @Test
@@ -727,7 +730,7 @@ class RunCoordinatorActorTest {
 
         awaitRunning(1);
         synchronized (disk) {
-            disk.host.waiting("the disk is full");
+            disk.host.waiting(Reason.plain("the disk is full"));
         }
         awaitWaiting("the disk is full"::equals);
     }

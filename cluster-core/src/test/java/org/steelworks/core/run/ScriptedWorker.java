@@ -29,6 +29,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 
 /**
  * A slot and its process in one actor, for tests of the coordinator: answers as the protocols say, decides steps when
@@ -215,7 +216,7 @@ final class ScriptedWorker {
         advanceTo = 0;
         unrecorded.clear();
         if (coordinator != null) {
-            coordinator.tell(new SlotProtocol.Exited(dead, "was killed", false));
+            coordinator.tell(new SlotProtocol.Exited(dead, Reason.plain("was killed"), false));
             offer();
         }
         return Behaviors.same();
@@ -238,7 +239,7 @@ final class ScriptedWorker {
         }
         if (deliver.message() instanceof WorkerProtocol.Stop stop) {
             if (unreached != null && plan != null && plan.generation().number() <= stop.number()) {
-                tell(new WorkerProtocol.Unreached(setup.run(), member(), unreached));
+                tell(new WorkerProtocol.Unreached(setup.run(), member(), Reason.plain(unreached)));
             }
             tell(new WorkerProtocol.Stopped(setup.run(), member(), stop.number(), report()));
             if (plan != null && plan.generation().number() <= stop.number()) {

@@ -14,6 +14,7 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.reason.Reason;
 
 class SlotTableTest {
     private static final long S = 1_000_000_000L;
@@ -112,14 +113,15 @@ class SlotTableTest {
         slots.toClaim(3, 0);
         serves(a, 0, S);
         slots.claimed(b, worker(1), S);
-        slots.refused(b, "another libtorch", S);
+        slots.refused(b, Reason.plain("another libtorch"), S);
 
-        assertThat(slots.allRefused()).isEmpty();
+        assertThat(slots.allRefused().english()).isEmpty();
         assertThat(slots.waitingFor(2))
-                .isEqualTo("waits for workers: 1 of the cluster's 3 slots are ready, it needs 2; refused: " + worker(1)
-                        + ": another libtorch");
+                .hasToString(
+                        "the run waits for workers: 1 of the cluster's 3 slots are ready, it needs 2; the worker was refused: "
+                                + worker(1) + ": another libtorch");
         slots.listed(Set.of(b));
-        assertThat(slots.allRefused()).isEqualTo(worker(1) + ": another libtorch");
+        assertThat(slots.allRefused()).hasToString(worker(1) + ": another libtorch");
         assertThat(slots.toClaim(1, 100 * S)).as("never asked again").isEmpty();
         assertThat(List.of(slots.heldCount(), slots.claims().size())).containsExactly(0, 0);
     }
@@ -130,14 +132,14 @@ class SlotTableTest {
         slots.toClaim(1, 0);
         serves(a, 0, 0);
 
-        slots.keptOut(a, "a firewall", S);
-        assertThat(slots.waitingFor(1)).endsWith("refused: " + worker(0) + ": a firewall");
-        assertThat(slots.allRefused()).as("it may be mended").isEmpty();
+        slots.keptOut(a, Reason.plain("a firewall"), S);
+        assertThat(slots.waitingFor(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
+        assertThat(slots.allRefused().english()).as("it may be mended").isEmpty();
         assertThat(slots.toClaim(1, 60 * S)).isEmpty();
         assertThat(slots.toClaim(1, 61 * S)).containsExactly(a);
 
         serves(a, 0, 61 * S);
-        slots.keptOut(a, "a firewall", 62 * S);
+        slots.keptOut(a, Reason.plain("a firewall"), 62 * S);
         assertThat(slots.toClaim(1, 181 * S)).isEmpty();
         assertThat(slots.toClaim(1, 182 * S)).containsExactly(a);
     }

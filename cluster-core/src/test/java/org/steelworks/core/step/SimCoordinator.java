@@ -18,6 +18,7 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -161,7 +162,8 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Another node feeds the run, whatever it is doing. */
     void feedMoved() {
-        whenAwake(() -> machine.onFeedMoved("its blocks come from another node now", world.now()));
+        whenAwake(
+                () -> machine.onFeedMoved(Reason.plain("the training data now comes from another node"), world.now()));
     }
 
     void kill() {
@@ -238,7 +240,7 @@ final class SimCoordinator implements CoordinatorPort {
     void exited(Member member) {
         whenAwake(() -> {
             present.remove(member);
-            machine.onExited(member, "killed", world.now());
+            machine.onExited(member, Reason.plain("killed"), world.now());
         });
     }
 
@@ -321,7 +323,7 @@ final class SimCoordinator implements CoordinatorPort {
     private void fail(String why) {
         long step = save.step;
         save = null;
-        machine.onPublishFailed(step, why, world.now());
+        machine.onPublishFailed(step, Reason.plain(why), world.now());
     }
 
     private void publishWhenDurable() {
@@ -394,7 +396,7 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
-    public void expel(Member member, String reason) {
+    public void expel(Member member, Reason reason) {
         expelled.add(member);
         // its process may have ended before it was heard of
         present.remove(member);
@@ -403,7 +405,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** A worker that is only cut off, or wakes up in time, returns with the state that it had. */
     @Override
-    public void expelIfSilent(Member member, String reason) {
+    public void expelIfSilent(Member member, Reason reason) {
         expelled.add(member);
         present.remove(member);
         SimWorker worker = world.workers.get(member.worker().slot());
@@ -487,7 +489,7 @@ final class SimCoordinator implements CoordinatorPort {
                 Base base = newest == 0
                         ? Base.initial()
                         : Base.checkpoint(newest, world.values.decision(newest).appliedSteps(), Long.toString(newest));
-                machine.onBaseFound(base, "newest checkpoint is of step " + newest, world.now());
+                machine.onBaseFound(base, Reason.plain("newest checkpoint is of step " + newest), world.now());
             }
         });
     }
@@ -615,8 +617,10 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
-    public void failed(String reason) {
-        boolean asItShould = world.values.badStep > 0 && !world.skipNonFinite && reason.contains("not finite");
+    public void failed(Reason reason) {
+        boolean asItShould = world.values.badStep > 0
+                && !world.skipNonFinite
+                && reason.english().contains("not finite");
         if (asItShould) {
             long before = world.values.badStep - 1;
             world.check(
@@ -625,7 +629,7 @@ final class SimCoordinator implements CoordinatorPort {
             world.endedAsNotFinite = true;
             world.ended = true;
         } else {
-            world.failure = reason;
+            world.failure = reason.english();
         }
     }
 }

@@ -18,6 +18,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.feed.FeedRule;
 import org.steelworks.data.feed.FeedRule.Standing;
 import org.steelworks.data.growth.ListedShard;
@@ -81,7 +83,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * @param own whether that is the coordinator's own node
      * @param reason why from there, a sentence
      */
-    public record Source(Endpoint endpoint, boolean own, String reason) {}
+    public record Source(Endpoint endpoint, boolean own, Reason reason) {}
 
     /** The run can begin, or go on, with these shards. */
     public record Ready(ShardListing listing, Source source) implements Report {}
@@ -90,7 +92,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     public record Moved(Source source) implements Report {}
 
     /** Why nobody feeds the run for the time being; empty once somebody does. */
-    public record Waits(String reason) implements Report {}
+    public record Waits(Reason reason) implements Report {}
 
     /** Nobody can feed the run, and that will not change by itself. */
     public record Failed(String reason) implements Report {}
@@ -141,8 +143,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private ShardRequest request;
     private ActorRef<RemoteFeed.Command> ownChild;
     private ActorRef<RemoteFeed.Command> current;
-    private String left = "";
-    private String waits = "";
+    private Reason left = Reason.NONE;
+    private Reason waits = Reason.NONE;
     private ShardSupervisor.Serve serve;
     private ShardRequest.Added offering;
     private boolean listed;
@@ -266,7 +268,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         }
         if (gone.child().equals(current)) {
             current = null;
-            left = seat.stands.node() + " left the cluster";
+            left = ReasonCode.FEED_LEFT.of(seat.stands.node());
         }
         if (seat.own) {
             fail("the feed of " + own.name() + " ended, see its log");
@@ -311,9 +313,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 waits(wait.reason());
             }
         } else if (decision instanceof FeedRule.Fail failure) {
-            fail(failure.reason());
+            fail(failure.reason().english());
         } else {
-            waits("");
+            waits(Reason.NONE);
         }
     }
 
@@ -327,7 +329,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             Seat seat = seats.remove(child);
             if (child.equals(current)) {
                 current = null;
-                left = stood.node() + " feeds the run no longer: " + stood.reason();
+                left = ReasonCode.FEED_BROKE.of(stood.node(), stood.reason());
             }
             getContext().stop(child);
             ActorRef<RemoteFeed.Command> asked = ask(seat.host, stood.node(), seat.own);
@@ -377,7 +379,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 .equals(listed.stream().map(ListedShard::entry).toList());
     }
 
-    private void take(ActorRef<RemoteFeed.Command> child, String reason) {
+    private void take(ActorRef<RemoteFeed.Command> child, Reason reason) {
         Seat seat = seats.get(child);
         ShardListing listing = seat.stands.opened().listing();
         if (request.begins()) {
@@ -388,9 +390,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             }
             request = request.listing(listing.sets());
         }
-        waits("");
+        waits(Reason.NONE);
         current = child;
-        left = "";
+        left = Reason.NONE;
         triedAgain = false;
         Source source = new Source(seat.stands.opened().endpoint(), seat.own, reason);
         getContext().getLog().info("run {}: {}", request.run(), reason);
@@ -417,7 +419,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         return "";
     }
 
-    private void waits(String reason) {
+    private void waits(Reason reason) {
         if (!reason.equals(waits)) {
             waits = reason;
             owner.tell(new Waits(reason));

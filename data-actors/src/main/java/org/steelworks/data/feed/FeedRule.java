@@ -1,7 +1,8 @@
 package org.steelworks.data.feed;
 
-import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Which node feeds a run: the one that does as long as it can, else another that has the shards, data nodes before the
@@ -52,30 +53,30 @@ public final class FeedRule {
 
     /** What to do, with a sentence why. */
     public sealed interface Decision {
-        String reason();
+        Reason reason();
     }
 
     /** All stays as it is. */
-    public record Keep(String reason) implements Decision {}
+    public record Keep(Reason reason) implements Decision {}
 
     /** The seat with this index feeds the run from now on. */
-    public record Take(int seat, String reason) implements Decision {}
+    public record Take(int seat, Reason reason) implements Decision {}
 
     /** Have the own node open the shards. */
-    public record AskOwn(String reason) implements Decision {}
+    public record AskOwn(Reason reason) implements Decision {}
 
     /**
      * Have all nodes that lack shards open them again.
      *
      * @param last because the run is given up otherwise
      */
-    public record AskAgain(boolean last, String reason) implements Decision {}
+    public record AskAgain(boolean last, Reason reason) implements Decision {}
 
     /** Nobody feeds the run for the time being. */
-    public record Wait(String reason) implements Decision {}
+    public record Wait(Reason reason) implements Decision {}
 
     /** Nobody can, and that will not change by itself. */
-    public record Fail(String reason) implements Decision {}
+    public record Fail(Reason reason) implements Decision {}
 
     private FeedRule() {}
 
@@ -88,44 +89,41 @@ public final class FeedRule {
      * @param begins whether the run is new: what all nodes have under its paths is compared before any of it is trained
      */
     public static Decision decide(
-            List<Seat> seats, int current, String left, boolean begins, Others others, Again again) {
+            List<Seat> seats, int current, Reason left, boolean begins, Others others, Again again) {
         Seat now = current < 0 ? null : seats.get(current);
         if (now != null && now.standing() == Standing.HAS) {
-            return new Keep(now.node() + " feeds the run");
+            return new Keep(ReasonCode.FEED_STAYS.of(now.node()));
         }
         List<String> asked = names(seats, Standing.ASKED);
         if (begins && !asked.isEmpty()) {
-            return new Wait("waits until " + String.join(", ", asked) + " has read the run's shards");
+            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", asked)));
         }
         int next = withShards(seats);
         if (next >= 0) {
             return new Take(
-                    next, (now == null ? left : said(now)) + taking(seats.get(next), now == null && left.isEmpty()));
+                    next, (now == null ? left : said(now)).and(taking(seats.get(next), now == null && left.isEmpty())));
         }
         if (!asked.isEmpty()) {
-            return new Wait("waits until " + String.join(", ", asked) + " has read the run's shards");
+            return new Wait(ReasonCode.FEED_OPENING.of(String.join(", ", asked)));
         }
         boolean broke = seats.stream().anyMatch(seat -> seat.standing() == Standing.BROKE);
         boolean unasked = seats.stream().anyMatch(seat -> seat.standing() == Standing.UNASKED);
         if (unasked && others == Others.AWAITED && !broke) {
-            return waiting("waits for data nodes to join", seats, again);
+            return waiting(ReasonCode.FEED_AWAITS_NODES.of(), seats, again);
         }
         if (unasked) {
-            return new AskOwn("no data node has the run's shards" + reasons(seats));
+            return new AskOwn(withReasons(ReasonCode.NO_DATA_NODE_HAS_SHARDS.of(), seats));
         }
         if (now != null && now.standing() == Standing.SILENT) {
-            return waiting(
-                    now.node() + " does not answer and no other node has the run's shards" + reasons(seats),
-                    seats,
-                    again);
+            return waiting(withReasons(ReasonCode.ONLY_FEED_SILENT.of(now.node()), seats), seats, again);
         }
         if (!broke && others != Others.NONE) {
-            return waiting("waits for a data node: " + nobody(seats), seats, again);
+            return waiting(ReasonCode.FEED_AWAITS_SHARDS.of(nobody(seats)), seats, again);
         }
         return again.beforeFailing() && lacking(seats) ? new AskAgain(true, nobody(seats)) : new Fail(nobody(seats));
     }
 
-    private static Decision waiting(String reason, List<Seat> seats, Again again) {
+    private static Decision waiting(Reason reason, List<Seat> seats, Again again) {
         return again.due() && lacking(seats) ? new AskAgain(false, reason) : new Wait(reason);
     }
 
@@ -154,31 +152,29 @@ public final class FeedRule {
         return own;
     }
 
-    private static String said(Seat lost) {
+    private static Reason said(Seat lost) {
         return switch (lost.standing()) {
-            case SILENT -> lost.node() + " does not answer";
-            case ASKED -> lost.node() + " has not opened yet what was added";
-            case UNASKED, HAS, LACKS, BROKE -> lost.node() + " feeds the run no longer: " + lost.reason();
+            case SILENT -> ReasonCode.FEED_SILENT.of(lost.node());
+            case ASKED -> ReasonCode.FEED_OUTDATED.of(lost.node());
+            case UNASKED, HAS, LACKS, BROKE -> ReasonCode.FEED_BROKE.of(lost.node(), lost.reason());
         };
     }
 
-    private static String taking(Seat next, boolean first) {
-        return first
-                ? "blocks come from " + next.node()
-                : "; blocks come from " + next.node() + " now, which has the same shards";
+    private static Reason taking(Seat next, boolean first) {
+        return first ? ReasonCode.FEED_CHOSEN.of(next.node()) : ReasonCode.FEED_REPLACED.of(next.node());
     }
 
-    private static String reasons(List<Seat> seats) {
-        List<String> said = new ArrayList<>();
-        for (Seat seat : seats) {
-            if (!seat.reason().isEmpty()) {
-                said.add(seat.node() + ": " + seat.reason());
-            }
-        }
-        return said.isEmpty() ? "" : ": " + String.join("; ", said);
+    private static Reason withReasons(Reason what, List<Seat> seats) {
+        Reason said = Reason.all(seats.stream()
+                .filter(seat -> !seat.reason().isEmpty())
+                .map(seat -> ReasonCode.NAMED.of(seat.node(), seat.reason()))
+                .toList());
+        return said.isEmpty() ? what : ReasonCode.NAMED.of(what, said);
     }
 
-    private static String nobody(List<Seat> seats) {
-        return seats.size() == 1 ? seats.get(0).reason() : "no node has the run's shards" + reasons(seats);
+    private static Reason nobody(List<Seat> seats) {
+        return seats.size() == 1
+                ? Reason.plain(seats.get(0).reason())
+                : withReasons(ReasonCode.NO_NODE_HAS_SHARDS.of(), seats);
     }
 }

@@ -1,5 +1,7 @@
 package org.steelworks.data.flow;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * How far a cleaning is.
  *
@@ -18,4 +20,4 @@ public record PrepareProgress(
         long documents,
         long kept,
         int nodes,
-        String heldUp) {}
+        Reason heldUp) {}

@@ -1,5 +1,7 @@
 package org.steelworks.data.flow;
 
+import org.steelworks.core.reason.Reason;
+
 /** Told of progress, one call at a time, a few times per MiB of input; must return soon and not throw. */
 @FunctionalInterface
 public interface ProgressListener {
@@ -20,7 +22,7 @@ public interface ProgressListener {
      * @param node its address
      * @param reason a sentence
      */
-    record NodeNews(What what, String node, String reason) {}
+    record NodeNews(What what, String node, Reason reason) {}
 
     /** Kinds of such news. */
     enum What {

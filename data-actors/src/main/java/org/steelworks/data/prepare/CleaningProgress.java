@@ -3,6 +3,7 @@ package org.steelworks.data.prepare;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.data.flow.PreparePlan;
 import org.steelworks.data.flow.PrepareProgress;
 import org.steelworks.data.unit.Unit;
@@ -37,7 +38,7 @@ final class CleaningProgress {
         bytesInWork.remove(attempt);
     }
 
-    PrepareProgress now(int nodes, String heldUp) {
+    PrepareProgress now(int nodes, Reason heldUp) {
         long partly = bytesInWork.values().stream().mapToLong(Long::longValue).sum();
         return new PrepareProgress(
                 unitsDone,

@@ -19,6 +19,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.flow.FailureText;
 import org.steelworks.data.flow.PrepareFailure;
 import org.steelworks.data.flow.PrepareFlow;
@@ -232,7 +234,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private void tellProgress() {
-        String heldUp = book.isHeldUp() && book.working().isEmpty() ? nodes.obstacle() : "";
+        Reason heldUp = book.isHeldUp() && book.working().isEmpty() ? nodes.obstacle() : Reason.NONE;
         work.listener().progress(progress.now((int) book.busyPlaces(), heldUp));
     }
 
@@ -262,7 +264,10 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                         unit.file().path(),
                         reason);
         if (flow == null) {
-            tell(What.FAILED, place, "unit " + number + " of " + unit.file().path() + " is tried again: " + reason);
+            tell(
+                    What.FAILED,
+                    place,
+                    ReasonCode.UNIT_RETRIED.of(number, unit.file().path(), reason));
         }
         getContext()
                 .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new TryAgain(number));
@@ -285,12 +290,12 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             case UNFIT -> {
                 // once: the node is asked again and again
                 if (nodes.refused(place, returned.reason())) {
-                    tell(What.REFUSED, place, returned.reason());
-                    tellMoved(number, place, "the node refused it");
+                    tell(What.REFUSED, place, Reason.plain(returned.reason()));
+                    tellMoved(number, place, ReasonCode.UNIT_REFUSED.of());
                 }
                 later(UNFIT, new OpenAgain(place));
             }
-            case LOST -> tellMoved(number, place, returned.reason());
+            case LOST -> tellMoved(number, place, Reason.plain(returned.reason()));
         }
         return handOut();
     }
@@ -316,12 +321,12 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         getContext().scheduleOnce(pause, getContext().getSelf(), command);
     }
 
-    private void tellMoved(int number, String place, String why) {
+    private void tellMoved(int number, String place, Reason why) {
         Unit unit = work.plan().units().get(number);
-        tell(What.MOVED, place, "unit " + number + " of " + unit.file().path() + " is done elsewhere, as " + why);
+        tell(What.MOVED, place, ReasonCode.UNIT_MOVED.of(number, unit.file().path(), why));
     }
 
-    private void tell(What what, String place, String reason) {
+    private void tell(What what, String place, Reason reason) {
         work.listener().node(new NodeNews(what, UnitNodes.name(place), reason));
     }
 
@@ -340,11 +345,11 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         UnitNodes.Change change = nodes.listed(hosts.reachable());
         change.vanished().forEach(place -> {
             book.close(place);
-            tell(What.LOST, place, "it does not answer, or left");
+            tell(What.LOST, place, ReasonCode.DATA_NODE_GONE.of());
         });
         change.appeared().forEach(place -> {
             book.open(place);
-            tell(What.JOINED, place, "it may get units");
+            tell(What.JOINED, place, ReasonCode.DATA_NODE_READY.of());
         });
         return handOut();
     }

@@ -1,12 +1,16 @@
 package org.steelworks.data.prepare;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** The data nodes that a coordinator knows, by the name of their place. Not thread-safe. */
 final class UnitNodes {
@@ -45,18 +49,14 @@ final class UnitNodes {
     }
 
     /** Why no unit is in work, a sentence. */
-    String obstacle() {
+    Reason obstacle() {
         if (hosts.isEmpty()) {
-            return "waits for a data node, the cluster has none that answers: start one, or look at those it had";
+            return ReasonCode.NO_DATA_NODE.of();
         }
-        StringBuilder reasons = new StringBuilder("no data node can do a unit now");
-        refusals.forEach((place, reason) ->
-                reasons.append("; ").append(name(place)).append(": ").append(reason));
+        List<Reason> reasons = new ArrayList<>(List.of(ReasonCode.DATA_NODES_UNAVAILABLE.of()));
+        refusals.forEach((place, reason) -> reasons.add(ReasonCode.NAMED.of(name(place), reason)));
         int busy = hosts.size() - refusals.size();
-        if (busy > 0) {
-            reasons.append("; ").append(busy).append(" have as many units of other jobs as they take");
-        }
-        return reasons.toString();
+        return Reason.all(reasons).and(busy > 0 ? ReasonCode.DATA_NODES_BUSY.of(busy) : Reason.NONE);
     }
 
     private static String place(ActorRef<UnitHost.Command> host) {

@@ -183,7 +183,7 @@ class RunFeederActorTest {
 
         RunFeeder.Source second = next(RunFeeder.Moved.class).source();
         assertThat(nodeOf(second)).isSameAs(later);
-        assertThat(second.reason()).startsWith("data-1 left the cluster; blocks come from data-2");
+        assertThat(second.reason().english()).startsWith("data-1 left the cluster; training data comes from data-2");
         later.lose();
         assertThat(next(RunFeeder.Failed.class).reason()).contains("there is no such file");
     }
@@ -195,18 +195,18 @@ class RunFeederActorTest {
         AtomicLong clock = new AtomicLong();
         kit.spawn(RunFeeder.create(
                 request(), 1, new RunFeeder.OwnNode(own.host, own.name, true), reports.ref(), clock::get));
-        String reason = next(RunFeeder.Waits.class).reason();
-        while (!reason.contains("has read the run's shards")) {
-            reason = next(RunFeeder.Waits.class).reason();
+        String reason = next(RunFeeder.Waits.class).reason().english();
+        while (!reason.contains("has read its shards")) {
+            reason = next(RunFeeder.Waits.class).reason().english();
         }
-        assertThat(next(RunFeeder.Waits.class).reason()).isEqualTo("waits for data nodes to join");
+        assertThat(next(RunFeeder.Waits.class).reason()).hasToString("the run waits for data nodes to join");
 
         clock.addAndGet(RunFeeder.AGAIN_NS);
         reports.expectNoMessage(Duration.ofMillis(2500));
         later.withShards();
         clock.addAndGet(RunFeeder.AGAIN_NS);
 
-        assertThat(next(RunFeeder.Waits.class).reason()).isEmpty();
+        assertThat(next(RunFeeder.Waits.class).reason().english()).isEmpty();
         assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(later);
     }
 
@@ -299,7 +299,8 @@ class RunFeederActorTest {
         Node lost = nodeOf(ready.source());
         lost.lose();
         RunFeeder.Source second = next(RunFeeder.Moved.class).source();
-        assertThat(second.reason()).startsWith(lost.name + " left the cluster; blocks come from data-");
+        assertThat(second.reason().english())
+                .startsWith(lost.name + " left the cluster; training data comes from data-");
         serve(feeder, 2, second.endpoint(), ledger);
         assertThat(step(2, 2)).as("a step that was under way").isEqualTo(trained.subList(4, 8));
         trained.addAll(step(2, 3));
@@ -314,7 +315,7 @@ class RunFeederActorTest {
                 },
                 worker);
         RunFeeder.Source third = next(RunFeeder.Moved.class).source();
-        assertThat(third.reason()).contains(broken.name + " feeds the run no longer", "a.bin", "is gone now");
+        assertThat(third.reason().english()).contains(broken.name + " no longer feeds the run", "a.bin", "is gone now");
         serve(feeder, 3, third.endpoint(), ledger);
         trained.addAll(step(3, 4));
         trained.addAll(step(3, 5));
@@ -445,7 +446,7 @@ class RunFeederActorTest {
         }
         RunFeeder.Source source = next(RunFeeder.Moved.class).source();
         assertThat(nodeOf(source)).isSameAs(data);
-        assertThat(source.reason()).startsWith("data-0 does not answer; blocks come from data-1 now");
+        assertThat(source.reason().english()).startsWith("data-0 does not answer; training data comes from data-1 now");
     }
 
     @Test

@@ -178,7 +178,8 @@ class DataNodesActorTest {
 
     private long moved() {
         return List.copyOf(news).stream()
-                .filter(told -> told.what() == What.MOVED && told.reason().contains("is done elsewhere"))
+                .filter(told ->
+                        told.what() == What.MOVED && told.reason().english().contains("is done elsewhere"))
                 .count();
     }
 
@@ -213,14 +214,17 @@ class DataNodesActorTest {
         Awaitility.await()
                 .atMost(WAIT)
                 .until(() -> !seen.isEmpty()
-                        && seen.get(seen.size() - 1).heldUp().contains("this node: the input file x is missing there"));
-        assertThat(seen.get(0).heldUp()).startsWith("waits for a data node");
+                        && seen.get(seen.size() - 1)
+                                .heldUp()
+                                .english()
+                                .contains("this node: the input file x is missing there"));
+        assertThat(seen.get(0).heldUp().english()).startsWith("the job waits for a data node");
         assertThat(news).extracting(NodeNews::what).contains(What.REFUSED, What.MOVED);
 
         host(2);
         CleaningEnd.of(run);
 
-        assertThat(seen.get(seen.size() - 1).heldUp()).isEmpty();
+        assertThat(seen.get(seen.size() - 1).heldUp().english()).isEmpty();
         assertThat(result("out")).isEqualTo(whole());
     }
 

@@ -1,6 +1,7 @@
 package org.steelworks.eval.compare;
 
 import java.util.List;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Two models in one task, in one subject of it or in a group of them.
@@ -23,7 +24,7 @@ public record ComparedTask(
         Tally tally,
         long otherPrompts,
         List<Difference> differences,
-        List<String> remarks) {
+        List<Reason> remarks) {
     public ComparedTask {
         differences = List.copyOf(differences);
         remarks = List.copyOf(remarks);

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.eval.source.InvalidTaskData;
 
@@ -33,7 +34,7 @@ public record Comparison(
         String secondModel,
         List<Difference> differences,
         List<ComparedTask> tasks,
-        List<String> remarks,
+        List<Reason> remarks,
         List<Pair> pairs,
         Map<String, List<String>> members) {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -10,6 +10,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.eval.source.InvalidTaskData;
 
@@ -57,10 +59,10 @@ final class Pairing {
             }
         }
         rows.addAll(tasks.values());
-        List<String> remarks = new ArrayList<>();
+        List<Reason> remarks = new ArrayList<>();
         asked(remarks, tasks.keySet());
-        alone(remarks, one, other, "first");
-        alone(remarks, other, one, "second");
+        alone(remarks, one, other, ReasonCode.ONLY_IN_FIRST);
+        alone(remarks, other, one, ReasonCode.ONLY_IN_SECOND);
         return new Comparison(
                 firstFiles,
                 secondFiles,
@@ -90,10 +92,10 @@ final class Pairing {
         return left;
     }
 
-    private static void alone(List<String> remarks, Set<String> here, Set<String> there, String which) {
+    private static void alone(List<Reason> remarks, Set<String> here, Set<String> there, ReasonCode which) {
         Set<String> alone = without(here, there);
         if (!alone.isEmpty()) {
-            remarks.add("left out, because only the " + which + " evaluation has them: " + some(alone));
+            remarks.add(which.of(some(alone)));
         }
     }
 
@@ -115,7 +117,7 @@ final class Pairing {
     }
 
     private ComparedTask task(String task) throws IOException {
-        List<String> remarks = new ArrayList<>();
+        List<Reason> remarks = new ArrayList<>();
         Tally tally = Tally.NONE;
         long otherPrompts = 0;
         Path firstSamples = firstFiles.samples(task);
@@ -137,18 +139,18 @@ final class Pairing {
         return row(task, tally, otherPrompts, AskedRule.ofTask(first, second, task), remarks);
     }
 
-    private static boolean isThere(Path samples, List<String> remarks) {
+    private static boolean isThere(Path samples, List<Reason> remarks) {
         if (Files.isRegularFile(samples)) {
             return true;
         }
-        remarks.add(samples.getFileName() + " is missing, so only the scores are compared");
+        remarks.add(ReasonCode.SAMPLES_MISSING.of(samples.getFileName()));
         return false;
     }
 
-    private static Map<String, SampleIndex.Sample> samples(Path file, List<String> remarks) throws IOException {
+    private static Map<String, SampleIndex.Sample> samples(Path file, List<Reason> remarks) throws IOException {
         SampleIndex index = SampleIndex.read(file);
         if (index.torn()) {
-            remarks.add(file.getFileName() + " ends within a line, which is left out");
+            remarks.add(ReasonCode.SAMPLES_TRUNCATED.of(file.getFileName()));
         }
         return index.samples();
     }
@@ -171,7 +173,7 @@ final class Pairing {
     }
 
     private ComparedTask row(
-            String name, Tally tally, long otherPrompts, List<Difference> differences, List<String> remarks) {
+            String name, Tally tally, long otherPrompts, List<Difference> differences, List<Reason> remarks) {
         String metric = score(first, name, "acc") == null && score(second, name, "acc") == null ? "loss" : "acc";
         return new ComparedTask(
                 name,
@@ -186,12 +188,11 @@ final class Pairing {
     }
 
     /** Scores are of all questions, counts of those in common: a reader should not take one for the other. */
-    private void asked(List<String> remarks, Set<String> tasks) {
+    private void asked(List<Reason> remarks, Set<String> tasks) {
         long one = asked(first, tasks);
         long other = asked(second, tasks);
         if (!pairs.isEmpty() && (one != pairs.size() || other != pairs.size())) {
-            remarks.add("the scores are those of " + one + " and " + other + " questions, the counts those of the "
-                    + pairs.size() + " that both were asked");
+            remarks.add(ReasonCode.QUESTIONS_DIFFER.of(one, other, pairs.size()));
         }
     }
 

@@ -48,6 +48,7 @@ class ComparisonTest {
         assertThat(arts.second()).isEqualTo(0.5);
         assertThat(arts.askedAlike()).isTrue();
         assertThat(comparison.remarks())
+                .map(Object::toString)
                 .containsExactly("the scores are those of 6 and 4 questions, the counts those of the 3 that both were"
                         + " asked");
     }
@@ -81,6 +82,7 @@ class ComparisonTest {
         assertThat(exam.tally()).isEqualTo(new Tally(1, 2, 1, 0));
         assertThat(exam.differences()).extracting(Difference::text).containsExactly("subjects exam_old / exam_new");
         assertThat(comparison.remarks())
+                .map(Object::toString)
                 .containsExactly(
                         "left out, because only the first evaluation has them: exam_old",
                         "left out, because only the second evaluation has them: exam_new");
@@ -145,7 +147,7 @@ class ComparisonTest {
             Files.write(samples, Arrays.copyOf(whole, length));
             ComparedTask exam = compare().tasks().get(0);
             assertThat(exam.tally()).as("%d bytes", length).isEqualTo(new Tally(1, 0, 0, 0));
-            assertThat(exam.remarks().get(0)).endsWith("ends within a line, which is left out");
+            assertThat(exam.remarks().get(0).english()).endsWith("ends within a line, which is left out");
         }
     }
 
@@ -160,6 +162,7 @@ class ComparisonTest {
         assertThat(exam.tally().questions()).isZero();
         assertThat(exam.second()).isEqualTo(0.5);
         assertThat(exam.remarks())
+                .map(Object::toString)
                 .containsExactly(
                         "samples_exam_" + SavedEvaluation.TIME + ".jsonl is missing, so only the scores are compared");
     }

@@ -2,6 +2,8 @@ package org.steelworks.gpu.plan;
 
 import java.util.Locale;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
@@ -22,7 +24,7 @@ public final class MemoryRule {
      * @param headChunkRows rows of logits that exist at a time
      * @param memory of the machine, bytes
      */
-    public static String refusal(
+    public static Reason refusal(
             ParameterTable table,
             TrainSpec train,
             int length,
@@ -32,14 +34,11 @@ public final class MemoryRule {
         long least = Math.min(
                 needed(MemoryPlan.of(table, train, 1, 1, length, objective, headChunkRows, false)),
                 needed(MemoryPlan.of(table, train, train.leaves(), 1, length, objective, headChunkRows, false)));
-        return least <= memory
-                ? ""
-                : String.format(
-                        Locale.ROOT,
-                        "its machine has %.1f GiB of memory, and a worker of this run needs %.1f GiB, however many share"
-                                + " the work: take machines with more, or a smaller model (steel plan RECIPE)",
-                        memory / GIB,
-                        least / GIB);
+        return least <= memory ? Reason.NONE : ReasonCode.MEMORY_TOO_SMALL.of(gib(memory), gib(least));
+    }
+
+    private static String gib(long bytes) {
+        return String.format(Locale.ROOT, "%.1f", bytes / GIB);
     }
 
     /** Without what may lie in the memory of another worker, and what an allocator may do without. */

@@ -1,6 +1,8 @@
 package org.steelworks.gpu.worker;
 
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Whether the data plane between this member and the machine that feeds its run works at all. A firewall may let the control
@@ -56,9 +58,9 @@ final class LinkWatch {
     }
 
     /** Why the member cannot take part, after so long without a link that it needs; empty while it may. Said once for each such time. */
-    String refusal() {
+    Reason refusal() {
         if (waitedNs < WITHIN_NS) {
-            return "";
+            return Reason.NONE;
         }
         waitedNs = 0;
         return blocked();
@@ -68,24 +70,21 @@ final class LinkWatch {
      * The generation ends. Gives what may be wrong, or nothing, once for each generation. The coordinator knows whether somebody held
      * the run up, and passes over it otherwise: so the wait goes on.
      */
-    String stop() {
+    Reason stop() {
         boolean first = !stopped;
         stopped = true;
-        return first && waitedNs >= WITHIN_AT_STOP_NS ? blocked() : "";
+        return first && waitedNs >= WITHIN_AT_STOP_NS ? blocked() : Reason.NONE;
     }
 
-    private String blocked() {
+    private Reason blocked() {
         if (!shortage.isEmpty()) {
-            return shortage;
+            return Reason.plain(shortage);
         }
         return arrives ? blocked(feed, own) : blocked(own, feed);
     }
 
-    private static String blocked(Endpoint to, Endpoint from) {
-        return "nothing arrives at UDP port " + to.udp().substring(to.udp().lastIndexOf(':') + 1) + " of " + host(to)
-                + " from " + host(from)
-                + ", though the control link works: let it through the firewall (steel.node.data-port and"
-                + " one port more for each worker)";
+    private static Reason blocked(Endpoint to, Endpoint from) {
+        return ReasonCode.PORT_BLOCKED.of(to.udp().substring(to.udp().lastIndexOf(':') + 1), host(to), host(from));
     }
 
     private static String host(Endpoint endpoint) {

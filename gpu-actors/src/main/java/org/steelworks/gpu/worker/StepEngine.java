@@ -39,6 +39,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.ItemKind;
@@ -230,7 +231,7 @@ final class StepEngine implements StepPort {
         tellOfLinks(links.refusal());
     }
 
-    private void tellOfLinks(String refusal) {
+    private void tellOfLinks(Reason refusal) {
         if (!refusal.isEmpty()) {
             voice.say(new WorkerProtocol.Unreached(setup.run(), self, refusal));
         }

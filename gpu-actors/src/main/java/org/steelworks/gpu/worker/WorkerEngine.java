@@ -24,6 +24,7 @@ import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -162,8 +163,20 @@ public final class WorkerEngine implements AutoCloseable {
     /** A run's device, and what it can do at most. */
     private record Opened(RunDevice work, double peakFlops) {}
 
+    /** This worker cannot take part in a run. */
+    private static final class Refusal extends IllegalStateException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Reason reason;
+
+        Refusal(Reason reason) {
+            super(reason.english());
+            this.reason = reason;
+        }
+    }
+
     private Opened open(RunSetup setup) {
-        String refusal = MemoryRule.refusal(
+        Reason refusal = MemoryRule.refusal(
                 ParameterTable.of(setup.model()),
                 setup.train(),
                 setup.sequenceLength(),
@@ -171,7 +184,7 @@ public final class WorkerEngine implements AutoCloseable {
                 SteelDecoder.headChunkRows(setup.model().vocabSize()),
                 MachineMemory.bytes());
         if (!refusal.isEmpty()) {
-            throw new IllegalStateException(refusal);
+            throw new Refusal(refusal);
         }
         // the gradients of the run before
         plane.reclaimMemory();
@@ -194,7 +207,10 @@ public final class WorkerEngine implements AutoCloseable {
         }
         if (error != null) {
             LOG.error("run {} cannot be opened", setup.run(), error);
-            voice.say(new WorkerProtocol.Refused(setup.run(), member, String.valueOf(error.getMessage())));
+            voice.say(new WorkerProtocol.Refused(
+                    setup.run(),
+                    member,
+                    error instanceof Refusal refusal ? refusal.reason : Reason.plain(error.getMessage())));
             return;
         }
         run = setup.run();

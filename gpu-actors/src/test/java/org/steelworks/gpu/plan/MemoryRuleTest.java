@@ -16,8 +16,9 @@ class MemoryRuleTest {
     @Test
     void shouldRefuseAMachineThatHasLessThanAnyShareOfTheRunNeeds() {
         // a process alone has 270 MiB; weights, a gradient and a share of the moments are another 2 MiB at most
-        assertThat(MemoryRule.refusal(table, train, 48, null, 256, 1L << 30)).isEmpty();
-        assertThat(MemoryRule.refusal(table, train, 48, null, 256, 200L << 20))
+        assertThat(MemoryRule.refusal(table, train, 48, null, 256, 1L << 30).english())
+                .isEmpty();
+        assertThat(MemoryRule.refusal(table, train, 48, null, 256, 200L << 20).english())
                 .contains("its machine has 0.2 GiB")
                 .contains("needs 0.3 GiB");
     }

@@ -28,7 +28,7 @@ class LinkWatchTest {
     }
 
     private String refusal() {
-        return links.refusal();
+        return links.refusal().english();
     }
 
     @Test
@@ -65,12 +65,12 @@ class LinkWatchTest {
     @Test
     void shouldSaySoonerWhenAGenerationEndsAndGoOnWaiting() {
         pass(LinkWatch.WITHIN_AT_STOP_NS - TICK_NS, true, false);
-        assertThat(links.stop()).isEmpty();
+        assertThat(links.stop().english()).isEmpty();
 
         links.enter(FEED, nowNs);
         pass(TICK_NS, true, false);
-        assertThat(links.stop()).startsWith("nothing arrives at UDP port 7710");
-        assertThat(links.stop()).as("a Stop that is sent again").isEmpty();
+        assertThat(links.stop().english()).startsWith("nothing arrives at UDP port 7710");
+        assertThat(links.stop().english()).as("a Stop that is sent again").isEmpty();
 
         pass(LinkWatch.WITHIN_NS - LinkWatch.WITHIN_AT_STOP_NS, true, false);
         assertThat(refusal()).isNotEmpty();
@@ -94,7 +94,7 @@ class LinkWatchTest {
             alone.look(false, false, "", i * TICK_NS);
         }
 
-        assertThat(alone.stop()).isEmpty();
+        assertThat(alone.stop().english()).isEmpty();
     }
 
     @Test

@@ -32,6 +32,7 @@ import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.Judge;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
@@ -132,7 +133,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** Takes an engine away without a word, as a killed process would go. */
     void kill(int slot, long incarnation) {
         silence(slot, incarnation);
-        machine.onExited(new Member(id(slot), incarnation), "killed by the test", System.nanoTime());
+        machine.onExited(new Member(id(slot), incarnation), Reason.plain("killed by the test"), System.nanoTime());
     }
 
     /** Takes an engine away, and nobody hears of it. */
@@ -158,7 +159,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** Why its state is in doubt, or empty; such a run is driven no further. */
     String doubt() {
-        return machine.doubt() == null ? "" : machine.doubt().reason();
+        return machine.doubt() == null ? "" : machine.doubt().reason().english();
     }
 
     void runToEnd() throws InterruptedException {
@@ -186,7 +187,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         } else if (message instanceof WorkerProtocol.PartReport part) {
             machine.onPart(part, nowNs);
         } else if (message instanceof WorkerProtocol.Refused refused) {
-            failure = refused.reason();
+            failure = refused.reason().english();
         }
     }
 
@@ -225,7 +226,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
         if (part instanceof WorkerProtocol.SaveFailed failed) {
-            inputs.add(() -> machine.onPublishFailed(failed.step(), failed.reason(), System.nanoTime()));
+            inputs.add(() -> machine.onPublishFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
         } else if (saved.size() == buckets()) {
             inputs.add(() -> machine.onPublished(part.step(), System.nanoTime()));
         }
@@ -255,12 +256,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-    public void expelIfSilent(Member member, String reason) {
+    public void expelIfSilent(Member member, Reason reason) {
         expel(member, reason);
     }
 
     @Override
-    public void expel(Member member, String reason) {
+    public void expel(Member member, Reason reason) {
         failure = member + " was expelled: " + reason;
     }
 
@@ -282,7 +283,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        inputs.add(() -> machine.onBaseFound(Base.initial(), "the beginning", System.nanoTime()));
+        inputs.add(() -> machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), System.nanoTime()));
     }
 
     @Override
@@ -302,8 +303,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-    public void failed(String reason) {
-        failure = reason;
+    public void failed(Reason reason) {
+        failure = reason.english();
     }
 
     @Override

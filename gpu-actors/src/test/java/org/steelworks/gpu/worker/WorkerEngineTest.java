@@ -86,7 +86,8 @@ class WorkerEngineTest {
 
             assertThat(run.decisions).isEqualTo(calm.decisions);
             assertThat(run.state()).isEqualTo(calm.state);
-            assertThat(run.events).anyMatch(event -> event.contains("all members have the state they are to hold"));
+            assertThat(run.events)
+                    .anyMatch(event -> event.contains("the new workers have received the training state"));
         }
     }
 
@@ -100,7 +101,8 @@ class WorkerEngineTest {
 
             assertThat(run.doubt())
                     .contains("test-0/w1")
-                    .contains("have different weights of bucket 0 behind step 10: memory of one of them changed");
+                    .contains(
+                            "have different weights of bucket 0 after step 10: the memory of one of them was corrupted");
             assertThat(run.decisions).hasSizeLessThanOrEqualTo(10);
         }
     }

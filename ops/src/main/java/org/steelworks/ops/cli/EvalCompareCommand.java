@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.eval.compare.ComparedTask;
 import org.steelworks.eval.compare.Comparison;
 import org.steelworks.eval.compare.Difference;
@@ -141,7 +142,7 @@ final class EvalCompareCommand implements Callable<Integer> {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         node.put("first", comparison.firstModel()).put("second", comparison.secondModel());
         put(node.putArray("differences"), comparison.differences());
-        comparison.remarks().forEach(node.putArray("remarks")::add);
+        comparison.remarks().stream().map(Reason::english).forEach(node.putArray("remarks")::add);
         ObjectNode tasks = node.putObject("tasks");
         for (ComparedTask task : comparison.tasks()) {
             Tally tally = task.tally();
@@ -152,7 +153,7 @@ final class EvalCompareCommand implements Callable<Integer> {
             row.put("both_wrong", tally.neither()).put("p", tally.questions() > 0 ? (Double) tally.chance() : null);
             row.put("asked_alike", task.askedAlike()).put("other_prompts", task.otherPrompts());
             put(row.putArray("differences"), task.differences());
-            task.remarks().forEach(row.putArray("remarks")::add);
+            task.remarks().stream().map(Reason::english).forEach(row.putArray("remarks")::add);
         }
         return node;
     }

@@ -72,9 +72,9 @@ final class AttentionSection {
         html.element("span", words.say(urgent ? "attention.urgent" : "attention.soon") + ": ", "class", "quiet");
         html.text(words.attention().sentence(attention)).close(first ? "h2" : "h3");
         if (!attention.detail().isEmpty()) {
-            html.open("p", "class", "why")
+            html.open("div", "class", "why")
                     .piece(words.reason(attention.detail()))
-                    .close("p");
+                    .close("div");
         }
         html.open("p", "class", "do");
         html.element("strong", words.say("attention.do") + " ");

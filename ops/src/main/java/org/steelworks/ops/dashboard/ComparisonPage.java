@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.compare.ComparedTask;
 import org.steelworks.eval.compare.Comparison;
@@ -134,7 +135,7 @@ final class ComparisonPage {
             pages(page, pages, pairs.size());
             html.close("section");
         } catch (IOException e) {
-            sentence(words.reason(e.getMessage()));
+            sentence(words.reason(Reason.plain(e.getMessage())));
         }
     }
 

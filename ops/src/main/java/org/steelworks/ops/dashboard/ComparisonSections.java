@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.eval.compare.ComparedTask;
 import org.steelworks.eval.compare.Comparison;
 import org.steelworks.eval.compare.Difference;
@@ -48,7 +49,7 @@ final class ComparisonSections {
         if (!comparison.differences().isEmpty()) {
             html.element("p", words.say("compare.unlike", texts(comparison.differences())), "class", "reason");
         }
-        for (String remark : comparison.remarks()) {
+        for (Reason remark : comparison.remarks()) {
             html.open("p", "class", "reason").piece(words.reason(remark)).close("p");
         }
         html.close("section");
@@ -189,7 +190,7 @@ final class ComparisonSections {
         } else if (!answer.rule().isEmpty()) {
             boolean chinese = language(answer.rule()).equals(Language.ZH.tag());
             html.open("p", "class", "note", "lang", chinese ? Language.ZH.tag() : null);
-            html.piece(chinese ? Sections.text(answer.rule()) : words.reason(answer.rule()))
+            html.piece(chinese ? Sections.text(answer.rule()) : words.name("rule", answer.rule()))
                     .close("p");
         }
         if (!answer.said().isEmpty() && !answer.said().equals(answer.found())) {

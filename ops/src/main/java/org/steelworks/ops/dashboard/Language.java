@@ -10,6 +10,7 @@ import java.text.MessageFormat;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.Set;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.http.Call;
 import org.steelworks.ops.status.AttentionWords;
 
@@ -23,17 +24,24 @@ enum Language {
 
     private final String tag;
     private final String name;
-    private final Properties words = new Properties();
+    private final Properties words;
+    private final Properties reasons;
     private final AttentionWords attention;
 
     Language(String tag, String name) {
         this.tag = tag;
         this.name = name;
         this.attention = new AttentionWords(tag);
-        String resource = "words_" + tag + ".properties";
+        this.words = load("words_" + tag + ".properties");
+        this.reasons = tag.equals("en") ? new Properties() : load("reasons_" + tag + ".properties");
+    }
+
+    private static Properties load(String resource) {
+        Properties words = new Properties();
         try (InputStream in = Language.class.getResourceAsStream(resource);
                 Reader reader = new InputStreamReader(in, StandardCharsets.UTF_8)) {
             words.load(reader);
+            return words;
         } catch (IOException e) {
             throw new UncheckedIOException("the resource " + resource + " cannot be read", e);
         }
@@ -77,6 +85,11 @@ enum Language {
             throw new IllegalArgumentException("no words for '" + key + "' in " + tag);
         }
         return arguments.length == 0 ? words : new MessageFormat(words, Locale.ROOT).format(arguments);
+    }
+
+    /** A reason with its details. */
+    String say(Reason reason) {
+        return reason.render(code -> reasons.getProperty(code.key(), code.english()), say("reason.separator"));
     }
 
     Set<String> keys() {

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.run.ReasonJson;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.RunEvent;
 
@@ -87,12 +89,12 @@ final class RunEvents {
                             : null,
                     node.path("worker").isTextual() ? node.path("worker").textValue() : null,
                     node.path("step").asLong(-1) >= 0 ? (Long) node.path("step").longValue() : null,
-                    node.path("reason").asText(""),
+                    ReasonJson.read(node),
                     node.path("recovery_seconds").isNumber()
                             ? node.path("recovery_seconds").doubleValue()
                             : null);
         } catch (IOException | DateTimeParseException e) {
-            return new RunEvent(0, job, "?", null, null, null, line, null);
+            return new RunEvent(0, job, "?", null, null, null, Reason.plain(line), null);
         }
     }
 

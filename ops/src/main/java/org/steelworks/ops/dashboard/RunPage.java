@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.evaluation.VerifiedPart;
 import org.steelworks.ops.metrics.LineChart;
@@ -171,7 +172,7 @@ final class RunPage {
                     Long.toString(part.from()),
                     Sections.text(Words.count(part.from()) + " – " + Words.count(part.to())),
                     Sections.text(part.base() == null ? "–" : Words.count(part.base())),
-                    part.difference() == null ? Sections.text(said) : words.reason(part.difference()));
+                    part.difference() == null ? Sections.text(said) : words.reason(Reason.plain(part.difference())));
         }
         table.end();
         html.close("section");
@@ -206,9 +207,9 @@ final class RunPage {
         }
         html.close("p");
         if (!job.reason().isEmpty()) {
-            html.open("p", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")
-                    .piece(words.reason(job.reason()))
-                    .close("p");
+            html.open("div", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")
+                    .piece(words.reason(job.cause()))
+                    .close("div");
         }
         html.open("p", "class", "actions");
         actions();

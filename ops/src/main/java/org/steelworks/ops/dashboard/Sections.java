@@ -3,8 +3,10 @@ package org.steelworks.ops.dashboard;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.Eta;
@@ -35,7 +37,7 @@ final class Sections {
         Page<WorkerView> page = asked.cut(
                 "workers",
                 all,
-                worker -> Stream.of(worker.id(), worker.job(), worker.lastFailure()),
+                worker -> Stream.of(worker.id(), worker.job(), Objects.toString(worker.lastFailure(), null)),
                 NeedsALook::worker);
         open("workers", words.say("workers.title"));
         workers(page.rows(), none(asked, "workers.none"));
@@ -126,13 +128,13 @@ final class Sections {
         for (ActorView actor : page.rows()) {
             table.row(
                     actor.node() + actor.path(),
-                    words.reason(actor.role()),
+                    words.name("role", actor.role()),
                     words.badge(actor.state()),
                     text(actor.node()),
                     "#" + Words.count(actor.mailbox()),
                     "#" + actor.restarts(),
                     words.age(actor.progressMs()),
-                    actor.lastFailure() == null ? "–" : words.reason(actor.lastFailure()),
+                    actor.lastFailure() == null ? "–" : words.reason(Reason.plain(actor.lastFailure())),
                     code(actor.path()));
         }
         table.end();
@@ -186,7 +188,7 @@ final class Sections {
                     job.id().value(),
                     jobLink(job.id().value()) + name,
                     words.badge(job.state()),
-                    words.reason(job.reason()),
+                    words.reason(job.cause()),
                     done(job),
                     "#" + left(snapshot, job),
                     "#" + Words.number(job.loss(), 4),
@@ -301,7 +303,7 @@ final class Sections {
     }
 
     private String reason(RunEvent event) {
-        String reason = event.reason() == null ? "" : words.reason(event.reason());
+        String reason = words.reason(event.reason());
         return event.recoverySeconds() == null
                 ? reason
                 : text(words.say("events.recovered", Words.number(event.recoverySeconds(), 2)))

@@ -3,8 +3,11 @@ package org.steelworks.ops.dashboard;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.AttentionWords;
 import org.steelworks.ops.status.NodeFigures;
@@ -29,16 +32,50 @@ final class Words {
         return language.attention();
     }
 
-    /** A sentence from deep in the system; one that this language has no words for says that it is English. */
-    String reason(String english) {
-        if (language == Language.EN || english.isEmpty()) {
-            return new Html().text(english).toString();
+    /** A reason as a sentence, with its details behind a toggle. Text without a code is marked as English. */
+    String reason(Reason reason) {
+        Html html = new Html().piece(sentence(reason.summary()));
+        List<Reason> details = reason.allDetails();
+        if (!details.isEmpty()) {
+            html.open("details", "class", "internals")
+                    .element("summary", say("reason.details"))
+                    .open("ul");
+            details.forEach(detail -> html.open("li").piece(sentence(detail)).close("li"));
+            html.close("ul").close("details");
         }
-        return Reasons.CHINESE
-                .say(english)
-                .map(said -> new Html().text(said).toString())
-                .orElseGet(
-                        () -> new Html().element("span", english, "lang", "en").toString());
+        return html.toString();
+    }
+
+    private String sentence(Reason reason) {
+        String text = language.say(reason);
+        if (reason.is(ReasonCode.TEXT)) {
+            return english(text);
+        }
+        return Sections.text(
+                beginsWithArgument(reason) ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1));
+    }
+
+    /** Names and settings keep their spelling at the start of a sentence. */
+    private static boolean beginsWithArgument(Reason reason) {
+        String sentence =
+                ReasonCode.find(reason.code()).map(ReasonCode::english).orElse(null);
+        if (sentence == null || !sentence.startsWith("{0")) {
+            return sentence == null;
+        }
+        return reason.arguments().isEmpty()
+                || beginsWithArgument(reason.arguments().get(0));
+    }
+
+    /** The name of an actor's role or of an answer rule. A name without a translation is marked as English. */
+    String name(String kind, String name) {
+        String key = kind + "." + name.replace(' ', '_');
+        return language.keys().contains(key) ? Sections.text(say(key)) : english(name);
+    }
+
+    private String english(String text) {
+        return language == Language.EN || text.isEmpty()
+                ? Sections.text(text)
+                : new Html().element("span", text, "lang", "en").toString();
     }
 
     String badge(JobState state) {

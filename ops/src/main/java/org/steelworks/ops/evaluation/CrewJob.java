@@ -23,6 +23,8 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.evaluation.EvalCrew.One;
 import org.steelworks.ops.evaluation.EvalProtocol.Answered;
 import org.steelworks.ops.evaluation.EvalProtocol.Ended;
@@ -89,7 +91,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
     private EvalCrew crew;
 
     private int crews;
-    private String waiting = "";
+    private Reason waiting = Reason.NONE;
     private int lost;
     private long told = -1;
     private long loggedNs = System.nanoTime();
@@ -172,11 +174,8 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
     /** Tells how far the work is. */
     abstract void tell();
 
-    /** What is kept of work that is broken off, for people. */
-    abstract String kept();
-
     /** What the job waits for where there are nodes, but none has a process, a sentence. */
-    abstract String full();
+    abstract Reason full();
 
     /** Called now and then while there is no crew. */
     void idle() {}
@@ -218,7 +217,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
         crew = null;
     }
 
-    final void joined(One one, String sentence) {
+    final void joined(One one, Reason sentence) {
         crew.ready(one);
         say(who + "_joined", one.node(), sentence);
         order(one);
@@ -286,7 +285,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
 
     private Behavior<Message> onAsked(Asked asked) {
         if (RunCommand.isEnd(asked.command()) && !ended) {
-            say("stopped", "", "stopped on request; " + kept());
+            say("stopped", "", ReasonCode.WORK_STOPPED.of());
             end(new RunUpdate.Stopped(done()), asked.command() instanceof RunCommand.Suspend);
         }
         return this;
@@ -366,7 +365,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
 
     // ---- what others hear
 
-    final void await(String obstacle) {
+    final void await(Reason obstacle) {
         if (!obstacle.equals(waiting)) {
             waiting = obstacle;
             request.replyTo().tell(new RunUpdate.Waiting(obstacle));
@@ -377,7 +376,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
     final void tell(long done, long total, String sentence) {
         if (done != told) {
             told = done;
-            request.replyTo().tell(new RunUpdate.Cleaned(done, total, null, ""));
+            request.replyTo().tell(new RunUpdate.Cleaned(done, total, null, Reason.NONE));
             if (System.nanoTime() - loggedNs >= LOG_NS) {
                 loggedNs = System.nanoTime();
                 say(RunNews.Told.PROGRESS, "", sentence);
@@ -385,7 +384,11 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
         }
     }
 
-    final void say(String type, String node, String sentence) {
+    final void say(String type, String node, String text) {
+        say(type, node, Reason.plain(text));
+    }
+
+    final void say(String type, String node, Reason sentence) {
         news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 
@@ -396,7 +399,7 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
             work.run();
         } catch (IOException | FormatException e) {
             fail("the folder " + request.dir() + " cannot be used: " + e.getMessage()
-                    + "; repair it, then resume the job: " + kept());
+                    + "; repair it, then resume the job: finished work is kept");
         }
     }
 
@@ -404,7 +407,11 @@ abstract class CrewJob extends AbstractBehavior<CrewJob.Message> {
         return ended;
     }
 
-    final void fail(String reason) {
+    final void fail(String text) {
+        fail(Reason.plain(text));
+    }
+
+    final void fail(Reason reason) {
         if (!ended) {
             say("failed", "", reason);
             end(new RunUpdate.Failed(done(), reason));

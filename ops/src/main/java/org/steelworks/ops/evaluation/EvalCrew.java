@@ -13,6 +13,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.evaluation.EvalProtocol.Order;
 import org.steelworks.ops.evaluation.EvalProtocol.Report;
 
@@ -198,10 +200,10 @@ final class EvalCrew {
      *
      * @param full the sentence where there are nodes
      */
-    String obstacle(String full) {
+    Reason obstacle(Reason full) {
         if (!crew.isEmpty()) {
-            return "";
+            return Reason.NONE;
         }
-        return hosts.isEmpty() ? "waits for a node with workers, the cluster has none that answers: start one" : full;
+        return hosts.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : full;
     }
 }

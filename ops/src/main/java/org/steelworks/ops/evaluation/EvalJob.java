@@ -18,6 +18,8 @@ import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.evaluation.EvalCrew.One;
 import org.steelworks.ops.evaluation.EvalProtocol.Answered;
@@ -71,8 +73,8 @@ public final class EvalJob extends CrewJob {
         super(beginning, "evaluator");
         this.turns = turns;
         String model = request.recipe().spec().evaluation().model();
-        String what = turns.many() ? "all checkpoints of " + model : turns.name();
-        say("started", "", request.resume() ? "goes on: answers that are there are kept" : "scores " + what);
+        Reason what = turns.many() ? ReasonCode.EVAL_STARTS_ALL.of(model) : ReasonCode.EVAL_STARTS.of(turns.name());
+        say("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : what);
         findHosts();
         guarded(() -> turn(first));
     }
@@ -85,15 +87,15 @@ public final class EvalJob extends CrewJob {
         publisher = null;
         published = "";
         if (next instanceof NextCheckpoint.End end) {
-            say("ended", "", "all checkpoints are scored, and the run has ended: " + end.why());
+            say("ended", "", ReasonCode.EVAL_ALL_DONE.of(end.why()));
             end(new RunUpdate.Finished(before));
             return;
         }
         if (next instanceof NextCheckpoint.Wait) {
             if (folder != null || choseNs == 0) {
-                await("");
-                String soFar = "all checkpoints so far are scored; the run has not ended";
-                request.replyTo().tell(new RunUpdate.Cleaned(before, before, null, soFar));
+                await(Reason.NONE);
+
+                request.replyTo().tell(new RunUpdate.Cleaned(before, before, null, ReasonCode.EVAL_UP_TO_DATE.of()));
             }
             folder = null;
             rest();
@@ -118,13 +120,8 @@ public final class EvalJob extends CrewJob {
     }
 
     @Override
-    String kept() {
-        return "answers that are there are kept";
-    }
-
-    @Override
-    String full() {
-        return "waits until other evaluations have ended, or a node can load the model";
+    Reason full() {
+        return ReasonCode.EVAL_WAITS.of();
     }
 
     @Override
@@ -160,7 +157,7 @@ public final class EvalJob extends CrewJob {
             refused(one, difference.get());
             return;
         }
-        joined(one, "a process has loaded the model");
+        joined(one, ReasonCode.EVALUATOR_READY.of());
     }
 
     @Override
@@ -220,7 +217,7 @@ public final class EvalJob extends CrewJob {
             return;
         }
         tell();
-        await("");
+        await(Reason.NONE);
         journal.close();
         dismiss();
         publish();

@@ -1,6 +1,8 @@
 package org.steelworks.ops.evaluation;
 
 import java.util.List;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * What came of computing a part of a run's steps again.
@@ -17,13 +19,12 @@ public record VerifiedPart(long from, long to, Long base, String difference, Lis
     }
 
     /** The verdict, a sentence. */
-    public String sentence() {
-        String steps = "steps " + from + " to " + to;
+    public Reason sentence() {
         if (base == null) {
-            return steps + " are passed over";
+            return ReasonCode.STEPS_SKIPPED.of(from, to);
         }
         return difference == null
-                ? steps + " repeat the ledger, computed from step " + base
-                : steps + ", computed from step " + base + ": " + difference;
+                ? ReasonCode.STEPS_VERIFIED.of(from, to, base)
+                : ReasonCode.STEPS_DIFFER.of(from, to, base, difference);
     }
 }

@@ -14,6 +14,8 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.evaluation.EvalCrew.One;
 import org.steelworks.ops.evaluation.EvalProtocol.Answered;
 import org.steelworks.ops.replay.ReplayPlan.Part;
@@ -73,7 +75,7 @@ public final class VerifyJob extends CrewJob {
         }
         machines.put(one.name(), new Fingerprint(theirs.device()));
         if (!leftOut(one)) {
-            joined(one, "a process has opened the run");
+            joined(one, ReasonCode.EVALUATOR_READY.of());
         }
     }
 
@@ -138,7 +140,7 @@ public final class VerifyJob extends CrewJob {
     @Override
     void impossible(String reason) {
         if (!book.some()) {
-            fail("no machine of the cluster can verify " + folder.spec().run() + ": " + reason);
+            fail(ReasonCode.VERIFY_IMPOSSIBLE.of(folder.spec().run(), reason));
         } else if (otherBits.containsAll(refusals())) {
             book.passOver(reason);
             guarded(() -> {
@@ -176,13 +178,8 @@ public final class VerifyJob extends CrewJob {
     }
 
     @Override
-    String kept() {
-        return "parts that are verified are kept";
-    }
-
-    @Override
-    String full() {
-        return "waits until other evaluations and verifications have ended, or a node can open the run";
+    Reason full() {
+        return ReasonCode.VERIFY_WAITS.of();
     }
 
     @Override

@@ -79,7 +79,7 @@ final class JobRoutes {
                             .put("to", part.to())
                             .put("base", part.base())
                             .put("difference", part.difference())
-                            .put("verdict", part.sentence());
+                            .put("verdict", part.sentence().english());
                     part.notes().forEach(verdict.putArray("notes")::add);
                 }
             } catch (IOException e) {

@@ -9,9 +9,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.run.ReasonJson;
 import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.Attention;
 import org.steelworks.ops.status.AttentionWords;
@@ -40,7 +42,7 @@ final class StatusJson {
         }
         ArrayNode jobs = root.putArray("jobs");
         for (JobView job : snapshot.jobs()) {
-            jobs.addObject()
+            ObjectNode summary = jobs.addObject()
                     .put("id", job.id().value())
                     .put("kind", job.kind())
                     .put("state", word(job.state()))
@@ -51,6 +53,7 @@ final class StatusJson {
                     .put("workers", job.workers())
                     .put("generation", job.generation())
                     .put("lost_steps", job.lostSteps());
+            ReasonJson.put(summary, job.cause());
         }
         root.set("attention", attentions(snapshot.attentions()));
         ArrayNode nodes = root.putArray("nodes");
@@ -76,14 +79,15 @@ final class StatusJson {
     private static ArrayNode attentions(List<Attention> attentions) {
         ArrayNode out = JSON.arrayNode();
         for (Attention attention : attentions) {
-            out.addObject()
+            ObjectNode entry = out.addObject()
                     .put("kind", attention.kind().key())
                     .put("severity", word(attention.kind().severity()))
                     .put("subject", attention.subject())
                     .put("since", time(attention.sinceMs()))
                     .put("message", AttentionWords.ENGLISH.sentence(attention))
-                    .put("reason", attention.detail())
+                    .put("reason", attention.detail().english())
                     .put("hint", AttentionWords.ENGLISH.toDo(attention));
+            ReasonJson.put(entry, attention.detail());
         }
         return out;
     }
@@ -145,7 +149,7 @@ final class StatusJson {
                 .put("step", worker.step())
                 .put("generation", worker.generation())
                 .put("restarts", worker.restarts())
-                .put("last_failure", worker.lastFailure());
+                .put("last_failure", Objects.toString(worker.lastFailure(), null));
     }
 
     static ObjectNode job(JobView job) {
@@ -172,6 +176,7 @@ final class StatusJson {
                 .put("submitted", time(job.submittedMs()))
                 .put("changed", time(job.changedMs()))
                 .put("owner", job.owner() == null ? null : job.owner().name());
+        ReasonJson.put(node, job.cause());
         if (job.cleaning() != null) {
             node.putObject("cleaning")
                     .put("bytes_done", job.cleaning().bytesDone())
@@ -204,15 +209,16 @@ final class StatusJson {
     }
 
     static ObjectNode event(RunEvent event) {
-        return JSON.objectNode()
+        ObjectNode node = JSON.objectNode()
                 .put("time", time(event.timeMs()))
                 .put("job", event.job())
                 .put("type", event.type())
                 .put("generation", event.generation())
                 .put("worker", event.worker())
                 .put("step", event.step())
-                .put("reason", event.reason())
+                .put("reason", event.reason().english())
                 .put("recovery_seconds", event.recoverySeconds());
+        return ReasonJson.put(node, event.reason());
     }
 
     static JsonNode change(StatusChange change) {

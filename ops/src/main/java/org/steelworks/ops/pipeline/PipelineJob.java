@@ -24,6 +24,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.CleaningEvents;
@@ -65,7 +67,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private boolean asking;
     private boolean stopping;
     private boolean ended;
-    private String told = "";
+    private Reason told = Reason.NONE;
     private String obstacle = "";
 
     /**
@@ -286,8 +288,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 ? ", " + RunKind.of(job.kind()).progress() + " " + job.step()
                         + (job.steps() == 0 ? "" : " of " + job.steps())
                 : job.reason().isEmpty() ? "" : ": " + job.reason();
-        String sentence = "stage " + place() + " is job " + job.id() + ", "
-                + job.state().name().toLowerCase(Locale.ROOT) + done;
+        Reason sentence = ReasonCode.STAGE_PROGRESS.of(
+                place(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
         if (!sentence.equals(told)) {
             told = sentence;
             request.replyTo().tell(new RunUpdate.Cleaned(stage, stages.count(), null, sentence));
@@ -321,6 +323,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void say(String type, String sentence) {
-        news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, "", sentence));
+        news.accept(
+                new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
     }
 }

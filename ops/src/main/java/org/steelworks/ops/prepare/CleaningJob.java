@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,6 +24,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.data.flow.FailureText;
@@ -81,9 +82,9 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     private PrepareRun run;
     private boolean stopAsked;
     private long units;
-    private String heldUp = "";
+    private Reason heldUp = Reason.NONE;
     /** What the log has said of waiting, so that a busy cluster does not fill it. */
-    private String said = "";
+    private Reason said = Reason.NONE;
 
     private long loggedNs = System.nanoTime() - LOG_NS;
 
@@ -124,12 +125,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         this.events = events;
         this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         timers.startTimerWithFixedDelay(new Look(), LOOK);
-        say(
-                "started",
-                "",
-                request.resume()
-                        ? "goes on: units that are done are kept"
-                        : "looks at the inputs and cuts them into units");
+        say("started", "", request.resume() ? ReasonCode.WORK_RESUMES.of() : ReasonCode.PREPARE_STARTS.of());
         plan();
     }
 
@@ -225,9 +221,10 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         say(
                 "planned",
                 "",
-                planned.spec().sets().size() + " inputs by "
-                        + planned.recipe().operators().name() + " to "
-                        + planned.spec().out());
+                ReasonCode.PREPARE_PLANNED.of(
+                        planned.spec().sets().size(),
+                        planned.recipe().operators().name(),
+                        planned.spec().out()));
         ActorRef<Message> self = getContext().getSelf();
         run = PrepareRun.onDataNodes(
                 planned.spec(), planned.recipe().text(), getContext().getSystem(), new ProgressListener() {
@@ -257,7 +254,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         units = progress.unitsDone();
         long nowNs = System.nanoTime();
         JobView.Cleaning cleaning = pace.at(progress, nowNs);
-        String sentence = CleaningPace.sentence(cleaning);
+        Reason sentence = CleaningPace.sentence(cleaning);
         request.replyTo().tell(new RunUpdate.Cleaned(progress.unitsDone(), progress.unitsTotal(), cleaning, sentence));
         if (!progress.heldUp().equals(heldUp)) {
             heldUp = progress.heldUp();
@@ -294,12 +291,10 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
             say(
                     "ended",
                     "",
-                    String.format(
-                            Locale.ROOT,
-                            "%,d documents, %,d kept, %,d records quarantined",
-                            report.total().documents(),
-                            report.total().kept(),
-                            report.total().quarantined()));
+                    ReasonCode.PREPARE_DONE.of(
+                            CleaningPace.count(report.total().documents()),
+                            CleaningPace.count(report.total().kept()),
+                            CleaningPace.count(report.total().quarantined())));
             request.replyTo().tell(new RunUpdate.Finished(units));
         } else if (stopAsked) {
             stopped();
@@ -321,18 +316,18 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     }
 
     private void stopped() {
-        say("stopped", "", "stopped on request; units that are done are kept");
+        say("stopped", "", ReasonCode.WORK_STOPPED.of());
         request.replyTo().tell(new RunUpdate.Stopped(units));
     }
 
     private void failed(Throwable failure) {
         getContext().getLog().debug("job {} failed", request.job(), FailureText.cause(failure));
-        String reason = FailureText.of(failure);
+        Reason reason = Reason.plain(FailureText.of(failure));
         say("failed", "", reason);
         request.replyTo().tell(new RunUpdate.Failed(units, reason));
     }
 
-    private void say(String type, String node, String sentence) {
+    private void say(String type, String node, Reason sentence) {
         news.accept(new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, node, sentence));
     }
 }

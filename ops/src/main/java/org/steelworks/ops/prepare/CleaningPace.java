@@ -2,6 +2,8 @@ package org.steelworks.ops.prepare;
 
 import java.util.Locale;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.flow.PrepareProgress;
 import org.steelworks.ops.status.Eta;
 
@@ -29,17 +31,19 @@ final class CleaningPace {
     }
 
     /** The same for people. */
-    static String sentence(JobView.Cleaning cleaning) {
-        return String.format(
-                Locale.ROOT,
-                "%.1f of %.1f MB, %,d documents, %,d kept, %s, %s",
-                cleaning.bytesDone() / 1e6,
-                cleaning.bytesTotal() / 1e6,
-                cleaning.documents(),
-                cleaning.kept(),
-                cleaning.nodes() == 1 ? "1 data node" : cleaning.nodes() + " data nodes",
+    static Reason sentence(JobView.Cleaning cleaning) {
+        return ReasonCode.PREPARE_PROGRESS.of(
+                String.format(Locale.ROOT, "%.1f", cleaning.bytesDone() / 1e6),
+                String.format(Locale.ROOT, "%.1f", cleaning.bytesTotal() / 1e6),
+                count(cleaning.documents()),
+                count(cleaning.kept()),
+                cleaning.nodes(),
                 cleaning.secondsLeft() == null
-                        ? "time left not known yet"
-                        : Eta.text(cleaning.secondsLeft()) + " left");
+                        ? ReasonCode.TIME_UNKNOWN.of()
+                        : ReasonCode.TIME_LEFT.of(Eta.text(cleaning.secondsLeft())));
+    }
+
+    static String count(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
     }
 }

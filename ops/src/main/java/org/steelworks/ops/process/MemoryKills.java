@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Ends of a slot's processes for want of memory. A run whose worker ends so again and again is better off without it: it stops for
@@ -41,16 +43,12 @@ final class MemoryKills {
      * @param in the run that the process was in, or null
      * @return why it should not enter the run again; empty where it may try
      */
-    String refusal(RunId in, long lifeMs) {
+    Reason refusal(RunId in, long lifeMs) {
         if (in == null) {
-            return "";
+            return Reason.NONE;
         }
         times = in.equals(run) && lifeMs < CALM_MS ? times + 1 : 1;
         run = in;
-        return times < TIMES
-                ? ""
-                : "the kernel of its machine has killed it " + times
-                        + " times for want of memory: have fewer workers or"
-                        + " other programs there, or a smaller model (steel plan RECIPE), then restart that node";
+        return times < TIMES ? Reason.NONE : ReasonCode.MEMORY_KILLS.of(times);
     }
 }

@@ -43,7 +43,7 @@ record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfte
      *
      * @param restart false: give the slot up, and try it after the pause
      */
-    record Decision(boolean restart, long pauseMs, History history, String reason) {}
+    record Decision(boolean restart, long pauseMs, History history) {}
 
     Decision decide(History history, End end) {
         int rapid = end.lifeMs() >= calmMs ? 1 : history.rapid() + 1;
@@ -51,10 +51,9 @@ record RestartSchedule(long firstMs, long longestMs, long calmMs, int giveUpAfte
         int same = end.wasUp() ? 0 : again ? history.same() + 1 : 1;
         History next = new History(rapid, same, end.failure());
         if (same >= giveUpAfter) {
-            return new Decision(
-                    false, againMs, next, "given up after " + same + " starts that ended alike: " + end.failure());
+            return new Decision(false, againMs, next);
         }
         long pause = Math.min(longestMs, firstMs << Math.min(rapid - 1, 30));
-        return new Decision(true, pause, next, end.failure() + "; started again in " + pause + " ms");
+        return new Decision(true, pause, next);
     }
 }

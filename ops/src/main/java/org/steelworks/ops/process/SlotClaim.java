@@ -7,6 +7,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 
 /** Which run a slot serves and who speaks for it. Owned by the slot's thread. */
 final class SlotClaim {
@@ -92,7 +93,7 @@ final class SlotClaim {
         }
     }
 
-    void exited(long incarnation, String why, boolean crashed) {
+    void exited(long incarnation, Reason why, boolean crashed) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), why, crashed));
         }

@@ -2,6 +2,7 @@ package org.steelworks.ops.process;
 
 import java.time.Instant;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
 
 /**
  * A worker slot as its node sees it now.
@@ -24,7 +25,7 @@ public record SlotStatus(
         long incarnation,
         int restarts,
         String run,
-        String lastFailure,
+        Reason lastFailure,
         Instant lastProgress,
         long staleFrames,
         long nativeArrays,

@@ -28,6 +28,8 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.copy.RunCopies;
 
 /**
@@ -62,7 +64,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     public sealed interface Command {}
 
     /** Kill the process, as a fault would; it is started again. */
-    public record Kill(String reason) implements Command {}
+    public record Kill(Reason reason) implements Command {}
 
     /** Start the process anew: one that runs is killed first, a slot that was given up is tried again. */
     public record Restart() implements Command {}
@@ -118,10 +120,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private RestartSchedule.History history = RestartSchedule.History.NONE;
     private long incarnation;
     private int starts;
-    private String killedBecause = "";
-    private String lastFailure = "";
+    private Reason killedBecause = Reason.NONE;
+    private Reason lastFailure = Reason.NONE;
     /** What the process said last of links that do not open, or null. It is a failure once a run lets the slot go for it. */
-    private String linkTrouble;
+    private Reason linkTrouble;
 
     private Instant lastProgress;
     private boolean offered;
@@ -234,7 +236,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void start() {
         incarnation = Math.max(incarnation + 1, clock.millis());
-        killedBecause = "";
+        killedBecause = Reason.NONE;
         staleFrames = 0;
         nativeArrays = 0;
         offered = false;
@@ -247,7 +249,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             process = null;
             String advice = ProcessLimits.advice(e);
             String why = advice.isEmpty() ? String.valueOf(e.getMessage()) : advice;
-            decide(new RestartSchedule.End("its process cannot be started: " + why, false, 0), "");
+            decide(
+                    new RestartSchedule.End("its process cannot be started: " + why, false, 0),
+                    ReasonCode.PROCESS_NOT_STARTED.of(why));
             return;
         }
         starts++;
@@ -295,12 +299,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private Behavior<Command> onNotUp(NotUp late) {
         if (process != null && process.incarnation() == late.incarnation() && up == null) {
-            kill("not up " + UP_WITHIN.toSeconds() + " s after its start");
+            kill(ReasonCode.NOT_UP.of(UP_WITHIN.toSeconds()));
         }
         return this;
     }
 
-    private void kill(String why) {
+    private void kill(Reason why) {
         if (process != null) {
             getContext().getLog().warn("worker {} pid {} is killed: {}", worker, process.pid(), why);
             killedBecause = why;
@@ -316,29 +320,34 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         timers.cancel(ENTER_TIMER);
         timers.cancel(SILENT_TIMER);
         boolean wasUp = processActor != null;
-        String how = process.describe(ended.exitCode());
-        String why = killedBecause.isEmpty() ? how : how + ": " + killedBecause;
+        Reason why = killedBecause.isEmpty()
+                ? process.describe(ended.exitCode())
+                : killedBecause.is(ReasonCode.KILLED_ON_REQUEST)
+                        ? killedBecause
+                        : ReasonCode.PROCESS_REPLACED.of(killedBecause);
         long life = process.lifeMs(System.nanoTime());
         boolean starved = killedBecause.isEmpty() && process.lackedMemory(ended.exitCode());
-        String refusal = starved ? memoryKills.refusal(claim.run(), life) : "";
+        Reason refusal = starved ? memoryKills.refusal(claim.run(), life) : Reason.NONE;
         process = null;
         up = null;
         processActor = null;
         boolean crashed = killedBecause.isEmpty() && WorkerProcess.byItself(ended.exitCode());
-        claim.exited(ended.incarnation(), "its process " + why, crashed);
+        claim.exited(ended.incarnation(), why, crashed);
         if (!refusal.isEmpty()) {
-            takesNoPart(claim.run(), refusal);
+            takesNoPart(claim.run(), refusal.english());
             claim.heard(new WorkerProtocol.Refused(claim.run(), new Member(worker, ended.incarnation()), refusal));
         }
-        String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause;
+        String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause.english();
         decide(new RestartSchedule.End(kind, wasUp, life), why);
         return this;
     }
 
-    private void decide(RestartSchedule.End end, String details) {
+    private void decide(RestartSchedule.End end, Reason why) {
         RestartSchedule.Decision decision = schedule.decide(history, end);
         history = decision.history();
-        lastFailure = details.isEmpty() ? decision.reason() : decision.reason() + " (" + details + ")";
+        lastFailure = decision.restart()
+                ? why.with(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
+                : ReasonCode.GIVEN_UP.of(history.same(), why);
         if (decision.restart()) {
             getContext().getLog().warn("worker {}: {}", worker, lastFailure);
             timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
@@ -362,7 +371,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         history = RestartSchedule.History.NONE;
         back();
         if (process != null) {
-            kill(WorkerSupervisor.ON_REQUEST);
+            kill(ReasonCode.KILLED_ON_REQUEST.of());
             return this;
         }
         timers.cancel(START_TIMER);
@@ -388,7 +397,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             if (claim.run() != null) {
                 String why = "node " + worker.node() + " is drained";
                 // the run must not wait for state that the process gives up
-                claim.exited(incarnation, why, false);
+                claim.exited(incarnation, ReasonCode.SLOT_GONE.of(), false);
                 leave(why);
             }
         } else if (!givenUp) {
@@ -553,9 +562,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 timers.startSingleTimer(SILENT_TIMER, new Kill(expel.reason()), SIGN_OF_LIFE_WITHIN);
             }
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
-            if (release.reason().equals(linkTrouble)) {
+            if (linkTrouble != null && release.reason().equals(linkTrouble.english())) {
                 lastFailure = linkTrouble;
-                takesNoPart(release.run(), linkTrouble);
+                takesNoPart(release.run(), release.reason());
             } else if (generation == 0) {
                 takesNoPart(release.run(), release.reason());
             }
@@ -646,7 +655,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             up.tell(new WorkerProtocol.Leave(claim.run(), reason));
         } else if (processActor != null) {
             // a kept process that has not answered yet cannot be told to drop its state
-            kill(reason);
+            kill(Reason.plain(reason));
         }
         if (claim.coordinator() != null) {
             getContext().unwatch(claim.coordinator());
@@ -674,7 +683,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         if (up == null || claim.run() == null || offered) {
             timers.cancel(ENTER_TIMER);
         } else if (System.nanoTime() - enteredNs > OFFER_WITHIN.toNanos()) {
-            kill("no answer to run " + claim.run() + " within " + OFFER_WITHIN.toSeconds() + " s");
+            kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OFFER_WITHIN.toSeconds()));
         } else {
             up.tell(new WorkerProtocol.EnterRun(setup(), new Member(worker, incarnation)));
         }

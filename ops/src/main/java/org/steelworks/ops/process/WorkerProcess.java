@@ -3,6 +3,8 @@ package org.steelworks.ops.process;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** One process of a slot: started, alive, ended. Closing its standard input asks it to end; killing does not ask. */
 public final class WorkerProcess {
@@ -57,22 +59,22 @@ public final class WorkerProcess {
     }
 
     /** One sentence on how it ended; with its last words where it was not killed. */
-    String describe(int exitCode) {
+    Reason describe(int exitCode) {
         if (lackedMemory(exitCode)) {
-            return "was killed by the kernel, which had no memory left";
+            return ReasonCode.PROCESS_OUT_OF_MEMORY.of();
         }
         if (exitCode == SIGNALS_FROM + SIGKILL) {
-            return "was killed (signal " + SIGKILL + ")";
+            return ReasonCode.PROCESS_KILLED.of();
         }
-        String how = exitCode > SIGNALS_FROM
-                ? "ended by signal " + (exitCode - SIGNALS_FROM)
-                : "ended with code " + exitCode;
+        Reason how = exitCode > SIGNALS_FROM
+                ? ReasonCode.PROCESS_SIGNALLED.of(exitCode - SIGNALS_FROM)
+                : ReasonCode.PROCESS_EXITED.of(exitCode);
         String words = LogTail.read(command.log(), logFrom, TAIL_LINES);
         if (words.isEmpty()) {
             return how;
         }
         String advice = ProcessLimits.advice(words);
-        return (advice.isEmpty() ? how : how + ": " + advice) + "; last words in " + command.log() + ": " + words;
+        return how.and(Reason.plain(advice)).with(ReasonCode.LOG_TAIL.of(command.log(), words));
     }
 
     /** Whether the kernel ended it for want of memory, which it says of no single process; a kill by the node looks alike. */

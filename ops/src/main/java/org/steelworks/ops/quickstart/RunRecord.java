@@ -7,7 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.ops.process.WorkerSupervisor;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.run.ReasonJson;
 
 /**
  * What a run's own files say of it, however often it was interrupted.
@@ -34,7 +35,7 @@ record RunRecord(long steps, double firstLoss, double lastLoss, int kills, List<
             String type = event.path("type").asText();
             if (type.equals("recovered")) {
                 recoveries.add(event.path("recovery_seconds").asDouble());
-            } else if (type.equals("lost") && event.path("reason").asText().endsWith(WorkerSupervisor.ON_REQUEST)) {
+            } else if (type.equals("lost") && ReasonJson.read(event).is(ReasonCode.KILLED_ON_REQUEST)) {
                 kills++;
             }
         }

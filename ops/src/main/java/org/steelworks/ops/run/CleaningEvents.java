@@ -50,7 +50,7 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
     @Override
     public void accept(RunNews news) {
         if (news instanceof RunNews.Told told && !told.type().equals(RunNews.Told.PROGRESS)) {
-            events.add(EventFile.line(told.time(), told.type(), null, told.node(), -1, told.reason()));
+            events.add(EventFile.line(told.time(), told.type(), null, told.node(), -1, told.cause()));
             write();
         }
     }

@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.ledger.JsonLinesFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.reason.Reason;
 
 /**
  * {@code events.jsonl} of a job: what happened, a line each. Lines wait, bounded, for a disk that refuses them. Owned by one
@@ -42,17 +43,15 @@ final class EventFile implements Closeable {
      * @param generation null where it concerns none
      * @param worker worker or data node concerned, or empty
      * @param step step concerned, or -1
-     * @param reason one sentence
      */
-    static ObjectNode line(Instant time, String type, Long generation, String worker, long step, String reason) {
+    static ObjectNode line(Instant time, String type, Long generation, String worker, long step, Reason reason) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("time", time.toString());
         line.put("type", type);
         line.put("generation", generation);
         line.put("worker", worker.isEmpty() ? null : worker);
         line.put("step", step < 0 ? null : (Long) step);
-        line.put("reason", reason);
-        return line;
+        return ReasonJson.put(line, reason);
     }
 
     void add(ObjectNode line) {

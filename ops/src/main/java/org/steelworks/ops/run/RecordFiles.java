@@ -17,6 +17,8 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
@@ -54,7 +56,7 @@ final class RecordFiles implements Closeable {
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int unforced;
     private long oldestNs;
-    private String refusal = "";
+    private Reason refusal = Reason.NONE;
     private RunProgress newest;
     private long reached;
     private long reachedDurable;
@@ -170,7 +172,7 @@ final class RecordFiles implements Closeable {
     }
 
     /** Why steps and events wait in memory, or empty: the disk takes them. */
-    String waitingBecause() {
+    Reason waitingBecause() {
         return refusal;
     }
 
@@ -232,12 +234,12 @@ final class RecordFiles implements Closeable {
                 events.writeNext();
                 unforced++;
             }
-            refusal = "";
+            refusal = Reason.NONE;
         } catch (IOException e) {
             if (refusal.isEmpty()) {
                 LOG.error("steps and events wait for a disk that refuses them: {}", e.getMessage());
             }
-            refusal = "its files cannot be written (" + e.getMessage() + "): free space; what waits is then written";
+            refusal = ReasonCode.FILES_REFUSED.of(e.getMessage());
         }
     }
 

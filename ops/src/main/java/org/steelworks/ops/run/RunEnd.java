@@ -31,8 +31,7 @@ public final class RunEnd {
         Duration silence = Duration.between(heard, now);
         // asked only after a long silence, because the question holds the lock for a moment
         boolean alive = silence.compareTo(RunEndRule.SILENCE) >= 0 && FolderLock.isTaken(run);
-        return RunEndRule.why(
-                last.path("type").asText(), last.path("reason").asText(), alive ? Duration.ZERO : silence);
+        return RunEndRule.why(last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : silence);
     }
 
     private static JsonNode lastEvent(Path file) throws IOException {

@@ -2,7 +2,8 @@ package org.steelworks.ops.run;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.steelworks.core.run.machine.CoordinatorMachine;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Whether a run has ended, by the files in its folder. */
 final class RunEndRule {
@@ -18,10 +19,10 @@ final class RunEndRule {
      * @param reason of that event
      * @param silence since its last sign of life: a step, an event, or a coordinator that holds its folder
      */
-    static Optional<String> why(String type, String reason, Duration silence) {
-        boolean suspended = reason.equals(CoordinatorMachine.SUSPENDED);
+    static Optional<String> why(String type, Reason reason, Duration silence) {
+        boolean suspended = reason.is(ReasonCode.SUSPENDED);
         if (type.equals("failed") || (type.equals("ended") && !suspended)) {
-            return Optional.of(reason);
+            return Optional.of(reason.english());
         }
         return silence.compareTo(SILENCE) < 0
                 ? Optional.empty()

@@ -40,6 +40,8 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.machine.RunNotice;
@@ -91,7 +93,7 @@ public final class RunFiles implements RunPorts {
     private final List<RunNotice> early = new ArrayList<>();
 
     private Throwable broken;
-    private String waitingTold = "";
+    private Reason waitingTold = Reason.NONE;
     private int workers = 1;
     private long generation;
     private double peakFlops = Double.NaN;
@@ -309,7 +311,9 @@ public final class RunFiles implements RunPorts {
     @Override
     public void recordValidation(long step, double loss) {
         boolean rewards = folder.objective() != null && folder.objective().grpo() != null;
-        String result = String.format(Locale.ROOT, rewards ? "validation reward %.3f" : "validation loss %.4f", loss);
+        Reason result = rewards
+                ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
+                : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));
         run(() -> {
             files.addValidation(step, loss);
             add(RunNotice.of(RunNotice.Type.VALIDATED, generation, "", step, result));

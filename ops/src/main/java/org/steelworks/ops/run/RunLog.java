@@ -97,7 +97,7 @@ public final class RunLog implements Consumer<RunNews> {
         if (!told.node().isEmpty()) {
             text.append("  node ").append(told.node());
         }
-        return text.append("  ").append(oneLine(told.reason())).toString();
+        return text.append("  ").append(oneLine(told.cause().english())).toString();
     }
 
     private static String oneLine(String sentence) {

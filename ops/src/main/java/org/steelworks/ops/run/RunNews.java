@@ -2,6 +2,7 @@ package org.steelworks.ops.run;
 
 import java.time.Instant;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 
@@ -20,9 +21,9 @@ public sealed interface RunNews {
      *
      * @param type what happened, a word with underscores
      * @param node data node concerned, or empty
-     * @param reason a sentence
+     * @param cause why
      */
-    record Told(RunId run, Instant time, String type, String node, String reason) implements RunNews {
+    record Told(RunId run, Instant time, String type, String node, Reason cause) implements RunNews {
         /** How far it is; only the log has these. */
         public static final String PROGRESS = "progress";
     }

@@ -81,7 +81,7 @@ final class StepLines {
 
     static ObjectNode event(Instant time, RunNotice notice) {
         ObjectNode line = EventFile.line(
-                time, notice.type().key(), notice.generation(), notice.worker(), notice.step(), notice.reason());
+                time, notice.type().key(), notice.generation(), notice.worker(), notice.step(), notice.cause());
         if (notice.type() == RunNotice.Type.RECOVERED) {
             put(line, "recovery_seconds", notice.recoverySeconds());
         }

@@ -2,6 +2,7 @@ package org.steelworks.ops.status;
 
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.reason.Reason;
 
 /**
  * One way in which the cluster needs a person, now.
@@ -12,7 +13,7 @@ import java.util.Locale;
  * @param words what fills the places of the kind's sentences, in their order
  * @param detail why, in the words of whoever noticed it; may be empty
  */
-public record Attention(Kind kind, String subject, long sinceMs, List<String> words, String detail) {
+public record Attention(Kind kind, String subject, long sinceMs, List<String> words, Reason detail) {
     public Attention {
         words = List.copyOf(words);
     }

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.status.Attention.Kind;
 
 /**
@@ -35,9 +35,6 @@ final class AttentionRule {
     private static final long FAILED_FOR_MS = 24 * 3_600_000L;
     private static final long UNKNOWN_INTERVAL_MS = 2 * 3_600_000L;
     private static final long GIGABYTE = 1_000_000_000L;
-
-    private static final Pattern TOO_LARGE =
-            Pattern.compile("needs (\\d+) workers?, the cluster has (none yet|\\d+).*");
 
     private final List<Attention> found = new ArrayList<>();
     private final ClusterFacts facts;
@@ -87,18 +84,18 @@ final class AttentionRule {
                 .toList();
     }
 
-    private void add(Kind kind, String subject, long sinceMs, String detail, Object... words) {
+    private void add(Kind kind, String subject, long sinceMs, Reason detail, Object... words) {
         List<String> texts = new ArrayList<>();
         for (Object word : words) {
             texts.add(word.toString());
         }
-        found.add(new Attention(kind, subject, sinceMs, texts, detail == null ? "" : detail));
+        found.add(new Attention(kind, subject, sinceMs, texts, detail == null ? Reason.NONE : detail));
     }
 
     private void scheduler() {
         ClusterFacts.Scheduler scheduler = facts.scheduler();
         if (now - scheduler.heardMs() >= SCHEDULER_SILENT_MS) {
-            add(Kind.NO_SCHEDULER, "", scheduler.heardMs(), "");
+            add(Kind.NO_SCHEDULER, "", scheduler.heardMs(), Reason.NONE);
         } else if (!scheduler.accepting()) {
             add(Kind.SCHEDULER_REFUSES, "", scheduler.sinceMs(), scheduler.reason(), scheduler.node());
         }
@@ -113,7 +110,7 @@ final class AttentionRule {
 
             Long since = facts.unreachableMs().get(member.address());
             if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
-                add(Kind.NODE_UNREACHABLE, member.node(), since, "", member.node(), member.address());
+                add(Kind.NODE_UNREACHABLE, member.node(), since, Reason.NONE, member.node(), member.address());
             }
             control += member.reachable()
                             && member.roles().contains("control")
@@ -123,13 +120,13 @@ final class AttentionRule {
         }
         for (KnownNode node : facts.missing()) {
             if (node.state() == KnownNode.State.LOST) {
-                add(Kind.NODE_LOST, node.name(), node.sinceMs(), "", node.name());
+                add(Kind.NODE_LOST, node.name(), node.sinceMs(), Reason.NONE, node.name());
             }
         }
         int wanted =
                 facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
         if (control < wanted && !facts.members().isEmpty()) {
-            add(Kind.CONTROL_NODES_MISSING, "", now, "", control, wanted);
+            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, wanted);
         }
     }
 
@@ -145,7 +142,7 @@ final class AttentionRule {
                 kind = Kind.DISK_LOW;
             }
             if (kind != null) {
-                add(kind, node.node(), node.atMs(), "", node.node(), disk.path(), bytes(disk.free()));
+                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), bytes(disk.free()));
             }
         }
     }
@@ -154,7 +151,7 @@ final class AttentionRule {
         long differs = Math.abs(node.clockAheadMs());
         if (differs >= CLOCK_MS) {
             String by = differs < 2 * 60_000 ? differs / 1000 + " s" : differs / 60_000 + " min";
-            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), "", node.node(), by);
+            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), by);
         }
     }
 
@@ -178,7 +175,7 @@ final class AttentionRule {
     private void job(JobView job) {
         RunFacts run = facts.runs().get(job.id().value());
         if (job.state() == JobState.FAILED && now - job.changedMs() < FAILED_FOR_MS) {
-            add(Kind.JOB_FAILED, job, job.changedMs(), job.reason());
+            add(Kind.JOB_FAILED, job, job.changedMs(), job.cause());
         } else if (run != null && !job.state().ended()) {
             waiting(job, run);
             if (run.signs().repeatingMs() != 0) {
@@ -194,20 +191,23 @@ final class AttentionRule {
         }
     }
 
-    private void add(Kind kind, JobView job, long sinceMs, String detail, Object... more) {
+    private void add(Kind kind, JobView job, long sinceMs, Reason detail, Object... more) {
         List<Object> words = new ArrayList<>(List.of(job.id().value(), job.name()));
         words.addAll(List.of(more));
         add(kind, job.id().value(), sinceMs, detail, words.toArray());
     }
 
     private void waiting(JobView job, RunFacts run) {
-        String reason = RunFacts.waits(job);
+        Reason reason = RunFacts.waits(job);
         long waits = run.waitMs() == 0 ? 0 : now - run.waitMs();
         if (job.state() == JobState.QUEUED) {
-            Matcher large = TOO_LARGE.matcher(reason);
-            if (large.matches() && waits >= STARTS_MS) {
-                String there = large.group(2).equals("none yet") ? "0" : large.group(2);
-                add(Kind.JOB_TOO_LARGE, job, run.waitMs(), "", large.group(1), there);
+            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waits >= STARTS_MS) {
+                add(
+                        Kind.JOB_TOO_LARGE,
+                        job,
+                        run.waitMs(),
+                        Reason.NONE,
+                        reason.arguments().toArray());
             }
         } else if (!reason.isEmpty()) {
             if (waits >= WAITS_MS) {
@@ -224,7 +224,7 @@ final class AttentionRule {
                 ? FIRST_STEP_MS
                 : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
         if (now - since >= allowed && now - run.signs().workingMs() >= STUCK_MS) {
-            add(Kind.JOB_STUCK, job, since, "", run.step());
+            add(Kind.JOB_STUCK, job, since, Reason.NONE, run.step());
         }
     }
 
@@ -238,7 +238,7 @@ final class AttentionRule {
                 : job.step() - run.checkpointStep() > 2 * run.checkpointEvery() + 1;
         if (late && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
             long since = run.checkpointMs() == 0 ? run.sinceMs() : run.checkpointMs();
-            add(Kind.CHECKPOINT_OLD, job, since, "", job.step() - run.checkpointStep());
+            add(Kind.CHECKPOINT_OLD, job, since, Reason.NONE, job.step() - run.checkpointStep());
         }
     }
 }

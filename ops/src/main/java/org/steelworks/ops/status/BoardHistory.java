@@ -11,6 +11,7 @@ import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.reason.Reason;
 
 /** What a board remembers beside the latest of everything: since when things are so. Owned by the board's thread. */
 final class BoardHistory {
@@ -24,7 +25,7 @@ final class BoardHistory {
     private ClusterFacts.Scheduler scheduler;
 
     BoardHistory(long nowMs) {
-        this.scheduler = new ClusterFacts.Scheduler(nowMs, "", true, "", nowMs);
+        this.scheduler = new ClusterFacts.Scheduler(nowMs, "", true, Reason.NONE, nowMs);
     }
 
     void scheduler(ClusterFacts.Scheduler said) {

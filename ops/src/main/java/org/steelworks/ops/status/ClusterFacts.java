@@ -5,6 +5,7 @@ import java.util.Map;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.reason.Reason;
 
 /**
  * What {@link AttentionRule} decides on.
@@ -39,5 +40,5 @@ record ClusterFacts(
      * @param reason why not
      * @param sinceMs since when that is so
      */
-    record Scheduler(long heardMs, String node, boolean accepting, String reason, long sinceMs) {}
+    record Scheduler(long heardMs, String node, boolean accepting, Reason reason, long sinceMs) {}
 }

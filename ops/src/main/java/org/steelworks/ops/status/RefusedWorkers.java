@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Whose workers a run goes on without, because of their fingerprint or their memory, by run and node. Owned by the board's thread. */
 final class RefusedWorkers {
-    /** How the reason of a run's event {@code expelled} begins when it will not ask the worker again. */
-    private static final String REFUSED = "refused: ";
 
     private final Map<String, Refused> all = new TreeMap<>();
 
     /** @param sinceMs of the first one of the node */
-    record Refused(String job, String node, String reason, long sinceMs) {}
+    record Refused(String job, String node, Reason reason, long sinceMs) {}
 
     void happened(RunEvent event) {
         if (event.type().equals("chapter")) {
@@ -22,8 +22,8 @@ final class RefusedWorkers {
             all.remove(key(event));
         } else if (event.worker() != null
                 && event.type().equals("expelled")
-                && event.reason().startsWith(REFUSED)) {
-            String reason = event.reason().substring(REFUSED.length());
+                && event.reason().is(ReasonCode.REFUSED)) {
+            Reason reason = Reason.all(event.reason().arguments());
             all.putIfAbsent(key(event), new Refused(event.job(), node(event), reason, event.timeMs()));
         }
     }

@@ -1,5 +1,7 @@
 package org.steelworks.ops.status;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * Something worth telling about a run: a line of its {@code events.jsonl}.
  *
@@ -9,7 +11,7 @@ package org.steelworks.ops.status;
  * @param generation null where it does not apply
  * @param worker null where it does not apply
  * @param step null where it does not apply
- * @param reason a sentence
+ * @param reason why
  * @param recoverySeconds from an exit to the next decided step, null for other events
  */
 public record RunEvent(
@@ -19,6 +21,6 @@ public record RunEvent(
         Long generation,
         String worker,
         Long step,
-        String reason,
+        Reason reason,
         Double recoverySeconds)
         implements StatusMessage {}

@@ -1,8 +1,11 @@
 package org.steelworks.ops.status;
 
+import java.util.List;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * What a board has seen of a job over time; its latest view does not say it. Times are wall-clock milliseconds, 0 for
@@ -30,17 +33,17 @@ public record RunFacts(
         long checkpointStep,
         long checkpointEvery,
         long failingMs,
-        String failure,
+        Reason failure,
         RunSigns signs) {
     private static final double WEIGHT = 0.2;
-    /** How far a cleaning is, or an evaluation that follows a run: the reason of one that gets on. */
-    private static final Pattern GETS_ON =
-            Pattern.compile("([0-9.]+ of [0-9.]+ MB, |all checkpoints so far are scored).*");
+    /** Reasons that report the progress of a job and no obstacle. */
+    private static final List<ReasonCode> GETS_ON =
+            List.of(ReasonCode.PREPARE_PROGRESS, ReasonCode.EVAL_UP_TO_DATE, ReasonCode.STAGE_PROGRESS);
 
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     static RunFacts begun(long nowMs) {
-        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, "", RunSigns.NONE);
+        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, RunSigns.NONE);
     }
 
     /** After a job's view; {@code before} is the one that this replaces, or null. */
@@ -105,7 +108,8 @@ public record RunFacts(
             // failure
             boolean tells = checkpointMs != 0 && failingMs == 0;
             long every = tells ? Math.max(checkpointEvery, at - checkpointStep) : checkpointEvery;
-            return new RunFacts(sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), at, every, 0, "", signs);
+            return new RunFacts(
+                    sinceMs, step, stepMs, stepSeconds, waitMs, event.timeMs(), at, every, 0, Reason.NONE, signs);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     sinceMs,
@@ -135,14 +139,14 @@ public record RunFacts(
     }
 
     /** A reason without its numbers: another step or worker is no other reason. */
-    private static String plain(String reason) {
-        return NUMBERS.matcher(reason).replaceAll("0");
+    private static String plain(Reason reason) {
+        return NUMBERS.matcher(reason.english()).replaceAll("0");
     }
 
     /** Why a job does not get on; empty where it does. */
-    static String waits(JobView job) {
+    static Reason waits(JobView job) {
         boolean told = job.state() == JobState.QUEUED || job.state().active();
-        return told && !GETS_ON.matcher(job.reason()).matches() ? job.reason() : "";
+        return told && GETS_ON.stream().noneMatch(job.cause()::is) ? job.cause() : Reason.NONE;
     }
 
     /** Seconds until the last step at the present rate; null where there is none. */

@@ -1,5 +1,7 @@
 package org.steelworks.ops.status;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * What a run's events have said since its last step. Times are wall-clock milliseconds, 0 for never.
  *
@@ -7,8 +9,8 @@ package org.steelworks.ops.status;
  * @param repeatingMs when it first reported generations that repeat for one cause
  * @param repeating the newest such report
  */
-public record RunSigns(long workingMs, long repeatingMs, String repeating) {
-    static final RunSigns NONE = new RunSigns(0, 0, "");
+public record RunSigns(long workingMs, long repeatingMs, Reason repeating) {
+    static final RunSigns NONE = new RunSigns(0, 0, Reason.NONE);
 
     RunSigns happened(RunEvent event) {
         return switch (event.type()) {

@@ -4,13 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.steelworks.core.reason.Reason;
 
 /** Workers that the others of their run wait for, by run and worker. Owned by the board's thread. */
 final class SlowWorkers {
     private final Map<String, Slow> all = new TreeMap<>();
 
     /** @param sinceMs when that was found */
-    record Slow(String job, String worker, String reason, long sinceMs) {}
+    record Slow(String job, String worker, Reason reason, long sinceMs) {}
 
     /** A generation begins without slow workers: who still is one is found again within some steps. */
     void happened(RunEvent event) {

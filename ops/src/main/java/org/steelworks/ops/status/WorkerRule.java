@@ -22,7 +22,9 @@ final class WorkerRule {
             String device = run.device() + ":" + WorkerId.parse(worker.id()).slot();
             return with(worker, State.RUNNING, device, job.step(), job.generation());
         }
-        boolean dropped = run != null && worker.generation() > 0 && worker.generation() < job.generation();
+        boolean dropped = run != null
+                && worker.generation() > 0
+                && (worker.generation() < job.generation() || !run.members().isEmpty());
         if (dropped || (!reachable && worker.state() != State.DRAINED && worker.state() != State.STOPPED)) {
             return with(worker, State.LOST, worker.device(), 0, 0);
         }

@@ -1,5 +1,7 @@
 package org.steelworks.ops.status;
 
+import org.steelworks.core.reason.Reason;
+
 /**
  * A worker as its supervisor sees it.
  *
@@ -26,7 +28,7 @@ public record WorkerView(
         long step,
         long generation,
         int restarts,
-        String lastFailure,
+        Reason lastFailure,
         long changedMs,
         long progressMs)
         implements StatusMessage {

@@ -70,7 +70,7 @@ final class BoardNews {
                 notice.generation(),
                 notice.worker().isEmpty() ? null : notice.worker(),
                 notice.step() < 0 ? null : notice.step(),
-                notice.reason(),
+                notice.cause(),
                 timed ? notice.recoverySeconds() : null)));
     }
 
@@ -100,7 +100,7 @@ final class BoardNews {
                     null,
                     told.node().isEmpty() ? null : told.node(),
                     null,
-                    told.reason(),
+                    told.cause(),
                     null)));
         }
     }

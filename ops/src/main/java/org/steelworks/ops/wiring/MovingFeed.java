@@ -6,6 +6,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunFeed;
 import org.steelworks.data.actor.RunFeeder;
 import org.steelworks.data.actor.ShardSupervisor;
@@ -49,8 +50,8 @@ final class MovingFeed implements RunFeed {
     }
 
     @Override
-    public String reason() {
-        return source.own() ? "" : source.reason();
+    public Reason reason() {
+        return source.own() ? Reason.NONE : source.reason();
     }
 
     @Override

@@ -33,6 +33,7 @@ class ArchitectureTest {
     private static final String[] PURE = {
         "org.steelworks.core.spec..",
         "org.steelworks.core.id..",
+        "org.steelworks.core.reason..",
         "org.steelworks.core.tensor..",
         "org.steelworks.core.bucket..",
         "org.steelworks.core.leaf..",

@@ -234,7 +234,7 @@ class DataNodesSystemTest {
             await().atMost(WAIT).until(() -> cluster.json("job", id, "--json")
                     .path("reason")
                     .asText()
-                    .startsWith("waits for a data node"));
+                    .startsWith("the job waits for a data node"));
 
             cluster.start("data-0");
             awaitUnits(cluster, id, out, 5);

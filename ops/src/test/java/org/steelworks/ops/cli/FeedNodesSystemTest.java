@@ -81,7 +81,7 @@ class FeedNodesSystemTest {
                     .as(cluster.logs())
                     .hasSizeGreaterThanOrEqualTo(3)
                     .allMatch(reason -> reason.matches(
-                            "(data-\\d (does not answer|left the cluster|has not opened yet what was added); )?blocks come"
+                            "(data-\\d (does not answer|left the cluster|has not opened the added shards yet); )?training data comes"
                                     + " from data-\\d.*"));
         }
         gather(work, folders);
@@ -217,7 +217,7 @@ class FeedNodesSystemTest {
     /** The node that the newest event names. */
     private static String feeding(Path run) throws IOException {
         List<String> feeds = feeds(run);
-        return feeds.get(feeds.size() - 1).replaceAll(".*blocks come from (data-\\d).*", "$1");
+        return feeds.get(feeds.size() - 1).replaceAll(".*training data comes from (data-\\d).*", "$1");
     }
 
     private static List<String> feeds(Path run) throws IOException {

@@ -321,7 +321,7 @@ final class LabFaults {
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
         run.nextStep();
         assertThat(run.events())
-                .contains("passed over")
+                .contains("skipped step")
                 .contains(file.getFileName().toString());
     }
 

@@ -55,7 +55,7 @@ final class WatchedRun {
     /** Whether that node sends the run's blocks now. */
     boolean isFedBy(String node) throws IOException {
         String all = allEvents();
-        return all.lastIndexOf("blocks come from " + node) == all.lastIndexOf("blocks come from ");
+        return all.lastIndexOf("training data comes from " + node) == all.lastIndexOf("training data comes from ");
     }
 
     private String allEvents() throws IOException {

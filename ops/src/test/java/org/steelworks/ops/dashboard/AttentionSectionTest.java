@@ -7,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.status.Attention;
 import org.steelworks.ops.status.ClusterSnapshot;
 
@@ -29,7 +30,8 @@ class AttentionSectionTest {
     @ParameterizedTest
     @EnumSource
     void shouldStandAboveEverythingElseOnThePage(Attention.Kind kind) {
-        Attention attention = new Attention(kind, "x", 5, List.of("a<b", "c", "d", "e"), "killed on request");
+        Attention attention =
+                new Attention(kind, "x", 5, List.of("a<b", "c", "d", "e"), ReasonCode.KILLED_ON_REQUEST.of());
 
         for (Language language : Language.values()) {
             String page = OverviewPage.render(language, cluster(attention), Asked.NOTHING);
@@ -40,7 +42,7 @@ class AttentionSectionTest {
                     .isPositive()
                     .isLessThan(page.indexOf("class=\"tiles\""));
             assertThat(page).contains("data-kind=\"" + kind.key()).doesNotContain("a<b");
-            assertThat(page).contains(language == Language.ZH ? "按要求结束" : "killed on request");
+            assertThat(page).contains(language == Language.ZH ? "已按要求终止" : "killed on request");
         }
     }
 

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.metrics.OperatorCounts;
 import org.steelworks.ops.run.Completions;
 import org.steelworks.ops.status.ClusterSnapshot;
@@ -41,7 +42,8 @@ class CleaningPageTest {
 
     @Test
     void shouldShowHowFarACleaningIsAndWhatHappenedToItsNodes() {
-        RunEvent lost = new RunEvent(5, "prepare-0001", "node_lost", null, "10.0.0.2:7702", null, "it left", null);
+        RunEvent lost = new RunEvent(
+                5, "prepare-0001", "node_lost", null, "10.0.0.2:7702", null, Reason.plain("it left"), null);
 
         String page = RunPage.render(
                 Language.EN,

@@ -35,6 +35,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 import org.steelworks.ops.cli.TinyModel;
@@ -165,8 +166,8 @@ class DashboardBrowserTest {
 
     private void tell(
             long at, String job, String type, Long generation, String worker, Long step, String why, Double recovery) {
-        server.board.tell(
-                new StatusBoard.RunHappened(new RunEvent(at, job, type, generation, worker, step, why, recovery)));
+        server.board.tell(new StatusBoard.RunHappened(
+                new RunEvent(at, job, type, generation, worker, step, Reason.plain(why), recovery)));
     }
 
     private WorkerView worker(int slot, WorkerView.State state, String failure) {
@@ -181,7 +182,7 @@ class DashboardBrowserTest {
                 120,
                 2,
                 failure == null ? 0 : 1,
-                failure,
+                Reason.plain(failure),
                 now,
                 now - 400);
     }
@@ -319,7 +320,7 @@ class DashboardBrowserTest {
                 0,
                 0,
                 5,
-                failure,
+                Reason.plain(failure),
                 System.currentTimeMillis(),
                 0);
         signIn("/");

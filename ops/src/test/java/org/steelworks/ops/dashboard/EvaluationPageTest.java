@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.evaluation.VerifiedPart;
 import org.steelworks.ops.status.ClusterSnapshot;
 
@@ -67,7 +68,9 @@ class EvaluationPageTest {
                         new VerifiedPart(21, 30, null, null, List.of("nobody computes them"))),
                 Asked.NOTHING);
 
-        assertThat(page).contains("1 – 10", "11 – 20", "ab", "cd").contains(new Words(language).reason(difference));
+        assertThat(page)
+                .contains("1 – 10", "11 – 20", "ab", "cd")
+                .contains(new Words(language).reason(Reason.plain(difference)));
         if (language == Language.ZH) {
             assertThat(page).doesNotContain("does not repeat");
         }

@@ -12,6 +12,8 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.metrics.StepMetrics;
 import org.steelworks.ops.metrics.StepMetricsJson;
 import org.steelworks.ops.status.ActorView;
@@ -118,7 +120,7 @@ final class LargeCluster {
                     7L,
                     i % 50 == 1 ? "node-040/w2" : null,
                     40_000L - i,
-                    i % 50 == 1 ? "process 4243 was killed (signal 9)" : "",
+                    i % 50 == 1 ? ReasonCode.PROCESS_KILLED.of() : Reason.NONE,
                     recovered ? 1.25 : null)));
         }
     }
@@ -153,7 +155,7 @@ final class LargeCluster {
                 idle || lost ? 0 : 40_000 + step,
                 idle || lost ? 0 : 7,
                 lost ? 1 : 0,
-                lost ? "process 4243 was killed (signal 9)" : null,
+                lost ? ReasonCode.PROCESS_KILLED.of() : null,
                 now - HOUR,
                 idle ? now : now + step);
     }

@@ -42,6 +42,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.run.RunPorts;
@@ -629,9 +630,9 @@ final class GrowingRun implements AutoCloseable {
         public void published(long step) {}
 
         @Override
-        public void waiting(String reason) {}
+        public void waiting(Reason reason) {}
 
         @Override
-        public void publishFailed(long step, String why) {}
+        public void publishFailed(long step, Reason why) {}
     }
 }

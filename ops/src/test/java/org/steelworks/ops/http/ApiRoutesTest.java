@@ -29,6 +29,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.status.NodeFigures;
 import org.steelworks.ops.status.RunEvent;
 import org.steelworks.ops.status.StatusBoard;
@@ -277,7 +278,18 @@ class ApiRoutesTest {
         server.board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(
                 new ClusterView.Member("pekko://steel@127.0.0.1:1", "node-1", List.of("control"), "up", true)))));
         server.board.tell(new StatusBoard.WorkerChanged(new WorkerView(
-                "node-1/w0", "node-1", 42, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 1, "exit 137", 1, 0)));
+                "node-1/w0",
+                "node-1",
+                42,
+                "cpu:0",
+                null,
+                WorkerView.State.IDLE,
+                0,
+                0,
+                1,
+                Reason.plain("exit 137"),
+                1,
+                0)));
         running();
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> json(server.get("/api/v1/status")).path("jobs").size() == 1);
@@ -326,7 +338,7 @@ class ApiRoutesTest {
         HttpResponse<InputStream> stream = stream("/api/v1/events", null);
         try (BufferedReader in = reader(stream)) {
             server.board.tell(new StatusBoard.RunHappened(
-                    new RunEvent(1, "pretrain-0001", "non_finite", 3L, "node-1/w0", 7L, "killed", null)));
+                    new RunEvent(1, "pretrain-0001", "non_finite", 3L, "node-1/w0", 7L, Reason.plain("killed"), null)));
             List<String> event = nextEvent(in);
             assertThat(event).anySatisfy(line -> assertThat(line).isEqualTo("event: run-event"));
             assertThat(event.get(2))
@@ -338,7 +350,7 @@ class ApiRoutesTest {
             long id = Long.parseLong(event.get(0).substring(4));
             server.board.tell(new StatusBoard.WorkerRemoved("nobody"));
             server.board.tell(new StatusBoard.RunHappened(
-                    new RunEvent(2, "pretrain-0001", "recovery", 4L, null, 8L, "went on", 0.8)));
+                    new RunEvent(2, "pretrain-0001", "recovery", 4L, null, 8L, Reason.plain("went on"), 0.8)));
             try (BufferedReader again = reader(stream("/api/v1/events", Long.toString(id)))) {
                 assertThat(nextEvent(again).get(2)).contains("\"recovery_seconds\":0.8");
             }

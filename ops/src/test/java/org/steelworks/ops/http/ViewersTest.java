@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.ops.status.RunEvent;
@@ -150,8 +151,8 @@ class ViewersTest {
         }
 
         for (int change = 0; change < CHANGES; change++) {
-            server.board.tell(new StatusBoard.RunHappened(
-                    new RunEvent(change, "pretrain-0001", "joined", 1L, "w0", (long) change, LONG, null)));
+            server.board.tell(new StatusBoard.RunHappened(new RunEvent(
+                    change, "pretrain-0001", "joined", 1L, "w0", (long) change, Reason.plain(LONG), null)));
             if (change % BATCH == BATCH - 1) {
                 awaitHeard(readers);
             }

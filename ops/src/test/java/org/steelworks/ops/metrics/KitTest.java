@@ -22,6 +22,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.status.ActorView;
 import org.steelworks.ops.status.ClusterSnapshot;
 import org.steelworks.ops.status.NodeFigures;
@@ -47,7 +48,7 @@ class KitTest {
         meters.checkpoint(1.5);
         JobView job = new JobView(
                 new JobId(JOB), JOB, "pretrain", JobState.RUNNING, "", 0, 7, 9, 2.5, 1.0, 3, 2, "/d", 0, 0, null, null);
-        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, "", new RunSigns(0, 0, ""));
+        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new RunSigns(0, 0, Reason.NONE));
         NodeFigures node = new NodeFigures(
                 "n1",
                 1,

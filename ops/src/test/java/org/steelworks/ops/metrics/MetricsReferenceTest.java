@@ -24,6 +24,7 @@ import org.apache.pekko.cluster.Cluster;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ReferencePage;
 import org.steelworks.ops.serve.ServeMetricsSample;
 import org.steelworks.ops.status.ClusterSnapshot;
@@ -122,6 +123,9 @@ class MetricsReferenceTest {
             return generic.getRawType() == Map.class ? Map.of(sample(of[0]), sample(of[1])) : List.of(sample(of[0]));
         }
         Class<?> kind = (Class<?>) type;
+        if (kind == Reason.class) {
+            return Reason.NONE;
+        }
         if (kind.isRecord()) {
             return sampleRecord(kind);
         }

@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.data.flow.PrepareProgress;
 
 class CleaningPaceTest {
     private static final long SECOND = 1_000_000_000L;
 
     private static PrepareProgress progress(long bytes) {
-        return new PrepareProgress(3, 9, bytes, 10_000_000, 1234, 1000, 3, "");
+        return new PrepareProgress(3, 9, bytes, 10_000_000, 1234, 1000, 3, Reason.NONE);
     }
 
     @Test
@@ -27,8 +28,8 @@ class CleaningPaceTest {
     @Test
     void shouldSayHowFarItIs() {
         assertThat(CleaningPace.sentence(new JobView.Cleaning(1_250_000, 10_000_000, 1234, 1000, 3, 61.0)))
-                .isEqualTo("1.3 of 10.0 MB, 1,234 documents, 1,000 kept, 3 data nodes, 1:01 left");
+                .hasToString("1.3 of 10.0 MB, 1,234 documents, 1,000 kept, 3 data nodes, 1:01 left");
         assertThat(CleaningPace.sentence(new JobView.Cleaning(0, 10_000_000, 0, 0, 1, null)))
-                .isEqualTo("0.0 of 10.0 MB, 0 documents, 0 kept, 1 data node, time left not known yet");
+                .hasToString("0.0 of 10.0 MB, 0 documents, 0 kept, 1 data node, time left not known yet");
     }
 }

@@ -54,7 +54,7 @@ class RestartScheduleTest {
         Decision last = schedule.decide(history, new End("code 3", false, 10));
 
         assertThat(last.restart()).isFalse();
-        assertThat(last.reason()).isEqualTo("given up after 5 starts that ended alike: code 3");
+        assertThat(last.history().same()).isEqualTo(5);
     }
 
     @Test

@@ -36,6 +36,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.Faults;
 
 class WorkerActorTest {
@@ -177,7 +178,7 @@ class WorkerActorTest {
 
         SlotProtocol.Exited exited = (SlotProtocol.Exited) coordinator.receiveMessage(Duration.ofSeconds(3));
         assertThat(exited.member()).isEqualTo(member);
-        assertThat(exited.reason()).isEqualTo("its process was killed (signal 9)");
+        assertThat(exited.reason()).hasToString("the worker process was killed (signal 9)");
         SlotStatus second = awaitStart(first.incarnation());
         assertThat(second.restarts()).isEqualTo(1);
         inbox(second.incarnation()).tell(new WorkerProtocol.Up(process.getRef(), second.pid()));
@@ -195,11 +196,14 @@ class WorkerActorTest {
         ActorRef<WorkerProtocol.FromWorker> inbox = inbox(first.incarnation());
         supervisor.tell(new WorkerSupervisor.KillWorker(
                 0, kit.<Boolean>createTestProbe().getRef()));
-        assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE)).reason())
+        assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE))
+                        .reason()
+                        .english())
                 .contains("killed on request");
         awaitStart(first.incarnation());
 
-        inbox.tell(new WorkerProtocol.Refused(new RunId("run-1"), new Member(WORKER, first.incarnation()), "late"));
+        inbox.tell(new WorkerProtocol.Refused(
+                new RunId("run-1"), new Member(WORKER, first.incarnation()), Reason.plain("late")));
 
         coordinator.expectNoMessage(Duration.ofMillis(200));
     }
@@ -238,11 +242,11 @@ class WorkerActorTest {
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
 
-        slot().tell(new SlotProtocol.Expel(new Member(WORKER, first.incarnation() - 1), "an old life"));
-        slot().tell(new SlotProtocol.Expel(new Member(WORKER, first.incarnation()), "no answer to Stop"));
+        slot().tell(new SlotProtocol.Expel(new Member(WORKER, first.incarnation() - 1), Reason.plain("an old life")));
+        slot().tell(new SlotProtocol.Expel(new Member(WORKER, first.incarnation()), Reason.plain("no answer to Stop")));
 
         assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE)).reason())
-                .isEqualTo("its process was killed (signal 9): no answer to Stop");
+                .hasToString("the node killed the worker process: no answer to Stop");
         awaitStart(first.incarnation());
     }
 
@@ -252,7 +256,7 @@ class WorkerActorTest {
 
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
 
-        assertThat(failed.lastFailure())
+        assertThat(failed.lastFailure().english())
                 .contains("given up after 3 starts")
                 .contains("code 7")
                 .contains("no device in this machine");
@@ -401,14 +405,16 @@ class WorkerActorTest {
         ActorRef<WorkerProtocol.FromWorker> inbox = inbox(first.incarnation());
         ProcessHandle handle = ProcessHandle.of(first.pid()).orElseThrow();
 
-        slot().tell(new SlotProtocol.ExpelIfSilent(member, "cut off"));
+        slot().tell(new SlotProtocol.ExpelIfSilent(member, Reason.plain("cut off")));
         await().during(Duration.ofSeconds(3)).atMost(DEADLINE).until(() -> {
             inbox.tell(new WorkerProtocol.Opening(member, Progress.NONE));
             return handle.isAlive();
         });
-        slot().tell(new SlotProtocol.ExpelIfSilent(member, "no heartbeat"));
+        slot().tell(new SlotProtocol.ExpelIfSilent(member, Reason.plain("no heartbeat")));
 
-        assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE)).reason())
+        assertThat(((SlotProtocol.Exited) coordinator.receiveMessage(DEADLINE))
+                        .reason()
+                        .english())
                 .endsWith("no heartbeat");
     }
 
@@ -416,7 +422,7 @@ class WorkerActorTest {
         return await().atMost(DEADLINE)
                 .until(
                         () -> history.stream()
-                                .filter(s -> s.lastFailure().contains(part))
+                                .filter(s -> s.lastFailure().english().contains(part))
                                 .findFirst()
                                 .orElse(null),
                         found -> found != null);
@@ -427,7 +433,7 @@ class WorkerActorTest {
     void shouldStartAProcessAgainWhoseHeapIsFull() {
         supervise("-Dfill=1");
 
-        assertThat(awaitFailure("ended with code 3").lastFailure()).contains("OutOfMemoryError");
+        assertThat(awaitFailure("ended with code 3").lastFailure().english()).contains("OutOfMemoryError");
         awaitStart(history.peek().incarnation());
     }
 
@@ -441,7 +447,7 @@ class WorkerActorTest {
         new ProcessBuilder("kill", "-SEGV", Long.toString(first.pid())).start().waitFor();
 
         Path report = folder.resolve("logs/worker-0-crash.log");
-        assertThat(awaitFailure("ended by signal 6").lastFailure()).contains(report.toString());
+        assertThat(awaitFailure("ended by signal 6").lastFailure().english()).contains(report.toString());
         assertThat(report).content().contains("SIGSEGV");
         awaitStart(first.incarnation());
     }

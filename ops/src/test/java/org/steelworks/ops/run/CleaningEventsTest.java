@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.RunNotice;
 
 class CleaningEventsTest {
@@ -24,7 +25,7 @@ class CleaningEventsTest {
     Path dir;
 
     private static RunNews told(String type, String node, String reason) {
-        return new RunNews.Told(new RunId("prepare-1"), NOW, type, node, reason);
+        return new RunNews.Told(new RunId("prepare-1"), NOW, type, node, Reason.plain(reason));
     }
 
     private List<String> lines() throws IOException {

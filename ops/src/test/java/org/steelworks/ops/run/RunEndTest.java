@@ -44,6 +44,12 @@ class RunEndTest {
         assertThat(RunEnd.why(run, Instant.now())).isEmpty();
         assertThat(RunEnd.why(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
                 .startsWith("its node ended");
+
+        Files.writeString(
+                run.resolve("events.jsonl"),
+                "{\"type\":\"ended\",\"reason\":\"any wording\",\"reason_code\":\"suspended\"}\n",
+                StandardOpenOption.APPEND);
+        assertThat(RunEnd.why(run, Instant.now())).isEmpty();
     }
 
     @Test

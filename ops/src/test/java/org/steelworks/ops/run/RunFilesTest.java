@@ -56,6 +56,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.ModelSpec;
@@ -160,12 +161,12 @@ class RunFilesTest {
             }
 
             @Override
-            public void waiting(String reason) {
+            public void waiting(Reason reason) {
                 checkpoints.add("waits: " + reason);
             }
 
             @Override
-            public void publishFailed(long step, String why) {
+            public void publishFailed(long step, Reason why) {
                 checkpoints.add("failed " + step + ": " + why);
             }
         });
@@ -366,9 +367,9 @@ class RunFilesTest {
     @Test
     void shouldWriteEventsWithTheTimeOfRecoveryOnlyWhereThereIsOne() throws Exception {
         RunFiles files = open(1);
-        files.event(new RunNotice(RunNotice.Type.LOST, 3, "node-1/w0", 7, "was killed", Double.NaN));
-        files.event(new RunNotice(RunNotice.Type.RECOVERED, 4, "", 8, "decided", 1.25));
-        files.event(new RunNotice(RunNotice.Type.NON_FINITE, 4, "", -1, "before any step", Double.NaN));
+        files.event(new RunNotice(RunNotice.Type.LOST, 3, "node-1/w0", 7, Reason.plain("was killed"), Double.NaN));
+        files.event(new RunNotice(RunNotice.Type.RECOVERED, 4, "", 8, Reason.plain("decided"), 1.25));
+        files.event(new RunNotice(RunNotice.Type.NON_FINITE, 4, "", -1, Reason.plain("before any step"), Double.NaN));
         get(files.close());
 
         List<JsonNode> events = lines("events.jsonl");
@@ -445,7 +446,7 @@ class RunFilesTest {
         assertThat(found.base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
         RunPorts.FoundBase foreign = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
         assertThat(foreign.base()).isEqualTo(Base.initial());
-        assertThat(foreign.reason()).contains("threads");
+        assertThat(foreign.reason().english()).contains("threads");
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
@@ -517,7 +518,7 @@ class RunFilesTest {
         RunPorts.FoundBase found = get(files.findBase(second));
 
         assertThat(found.base()).isNull();
-        assertThat(found.reason())
+        assertThat(found.reason().english())
                 .contains("began with the checkpoint of step 2")
                 .contains("manifest.json");
     }

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.testkit.Faults;
@@ -33,7 +34,7 @@ class RunLogTest {
     }
 
     private static RunNews noticed(RunNotice.Type type, String worker, String reason, double seconds) {
-        return new RunNews.Noticed(RUN, NOW, new RunNotice(type, 2, worker, 5, reason, seconds));
+        return new RunNews.Noticed(RUN, NOW, new RunNotice(type, 2, worker, 5, Reason.plain(reason), seconds));
     }
 
     private String text() throws Exception {

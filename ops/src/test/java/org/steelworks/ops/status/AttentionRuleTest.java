@@ -14,6 +14,8 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.status.Attention.Kind;
 
 class AttentionRuleTest {
@@ -34,7 +36,7 @@ class AttentionRuleTest {
 
     /** At that time after the start, with a scheduler that has just spoken. */
     private List<Attention> at(long ms) {
-        history.scheduler(new ClusterFacts.Scheduler(START + ms, "node-1", true, "", START));
+        history.scheduler(new ClusterFacts.Scheduler(START + ms, "node-1", true, Reason.NONE, START));
         return silentAt(ms);
     }
 
@@ -53,10 +55,11 @@ class AttentionRuleTest {
 
     @Test
     void shouldNameANodeThatIsNotLetInAndWhy() {
-        refused = List.of(new JoinRefusals.Refusal("gpu-2", "it speaks protocol 2.1", START, 0));
+        refused = List.of(new JoinRefusals.Refusal("gpu-2", Reason.plain("it speaks protocol 2.1"), START, 0));
 
         assertThat(at(MINUTE))
-                .extracting(Attention::kind, Attention::subject, Attention::detail)
+                .extracting(
+                        Attention::kind, Attention::subject, one -> one.detail().english())
                 .containsExactly(tuple(Kind.NODE_REFUSED, "gpu-2", "it speaks protocol 2.1"));
     }
 
@@ -64,12 +67,20 @@ class AttentionRuleTest {
     void shouldNameWorkersThatARunGoesOnWithoutOncePerNode() {
         job(0, JobState.RUNNING, "", 5);
         for (String worker : List.of("gpu-2/w0", "gpu-2/w1")) {
-            history.event(
-                    new RunEvent(START, "pretrain-0001", "expelled", 3L, worker, 5L, "refused: cpu.model is 85", null));
+            history.event(new RunEvent(
+                    START,
+                    "pretrain-0001",
+                    "expelled",
+                    3L,
+                    worker,
+                    5L,
+                    ReasonCode.REFUSED.of("cpu.model is 85"),
+                    null));
         }
 
         assertThat(at(MINUTE))
-                .extracting(Attention::kind, Attention::subject, Attention::detail)
+                .extracting(
+                        Attention::kind, Attention::subject, one -> one.detail().english())
                 .containsExactly(tuple(Kind.WORKERS_REFUSED, "gpu-2", "cpu.model is 85"));
 
         job(MINUTE, JobState.STOPPED, "", 5);
@@ -80,12 +91,14 @@ class AttentionRuleTest {
     void shouldNameASlowWorkerUntilItIsFastAgainOrAnotherGenerationBegins() {
         job(0, JobState.RUNNING, "", 5);
         for (String end : List.of("steady", "generation")) {
-            history.event(new RunEvent(START, "pretrain-0001", "slow", 3L, "gpu-2/w0", 8L, "10 times", null));
+            history.event(
+                    new RunEvent(START, "pretrain-0001", "slow", 3L, "gpu-2/w0", 8L, Reason.plain("10 times"), null));
             assertThat(at(MINUTE))
-                    .extracting(Attention::kind, Attention::subject, Attention::detail)
+                    .extracting(Attention::kind, Attention::subject, one -> one.detail()
+                            .english())
                     .containsExactly(tuple(Kind.WORKER_SLOW, "gpu-2/w0", "10 times"));
 
-            history.event(new RunEvent(START, "pretrain-0001", end, 3L, "gpu-2/w0", 16L, "", null));
+            history.event(new RunEvent(START, "pretrain-0001", end, 3L, "gpu-2/w0", 16L, Reason.NONE, null));
             assertThat(at(MINUTE)).isEmpty();
         }
     }
@@ -93,9 +106,10 @@ class AttentionRuleTest {
     @Test
     void shouldNameAJobWhoseGenerationsRepeatUntilItCompletesAStep() {
         job(0, JobState.RUNNING, "", 5);
-        history.event(new RunEvent(START, "pretrain-0001", "repeating", 5L, null, 5L, "5 generations", null));
+        history.event(
+                new RunEvent(START, "pretrain-0001", "repeating", 5L, null, 5L, Reason.plain("5 generations"), null));
         assertThat(at(1000))
-                .extracting(Attention::kind, Attention::detail)
+                .extracting(Attention::kind, one -> one.detail().english())
                 .containsExactly(tuple(Kind.JOB_REPEATS, "5 generations"));
 
         job(2000, JobState.RUNNING, "", 6);
@@ -105,7 +119,8 @@ class AttentionRuleTest {
     @Test
     void shouldNotCallAJobStuckWhileItReportsWork() {
         job(0, JobState.RUNNING, "", 5);
-        history.event(new RunEvent(START + 39 * MINUTE, "pretrain-0001", "working", 1L, null, 5L, "validating", null));
+        history.event(new RunEvent(
+                START + 39 * MINUTE, "pretrain-0001", "working", 1L, null, 5L, Reason.plain("validating"), null));
 
         assertThat(kinds(at(40 * MINUTE))).doesNotContain(Kind.JOB_STUCK);
         assertThat(kinds(at(45 * MINUTE))).contains(Kind.JOB_STUCK);
@@ -116,6 +131,10 @@ class AttentionRuleTest {
     }
 
     private void job(long ms, JobState state, String reason, long step) {
+        job(ms, state, Reason.plain(reason), step);
+    }
+
+    private void job(long ms, JobState state, Reason reason, long step) {
         JobView view = new JobView(
                 new JobId("pretrain-0001"),
                 "small",
@@ -133,12 +152,14 @@ class AttentionRuleTest {
                 START,
                 START + ms,
                 null,
+                null,
+                0,
                 null);
         history.job(jobs.put("pretrain-0001", view), view, START + ms);
     }
 
     private void event(long ms, String type, Long step, String reason) {
-        history.event(new RunEvent(START + ms, "pretrain-0001", type, 1L, null, step, reason, null));
+        history.event(new RunEvent(START + ms, "pretrain-0001", type, 1L, null, step, Reason.plain(reason), null));
     }
 
     private void members(long ms, ClusterView.Member... now) {
@@ -179,21 +200,21 @@ class AttentionRuleTest {
         assertThat(silentAt(14 * SECOND)).isEmpty();
         assertThat(kinds(silentAt(15 * SECOND))).containsExactly(Kind.NO_SCHEDULER);
 
-        history.scheduler(
-                new ClusterFacts.Scheduler(START + 20 * SECOND, "node-1", false, "the disk is full", START + SECOND));
+        history.scheduler(new ClusterFacts.Scheduler(
+                START + 20 * SECOND, "node-1", false, Reason.plain("the disk is full"), START + SECOND));
 
         Attention refuses = silentAt(21 * SECOND).get(0);
         assertThat(refuses.kind()).isEqualTo(Kind.SCHEDULER_REFUSES);
-        assertThat(refuses.detail()).isEqualTo("the disk is full");
+        assertThat(refuses.detail()).hasToString("the disk is full");
         assertThat(refuses.sinceMs()).isEqualTo(START + SECOND);
     }
 
     @Test
     void shouldTellOfAJobThatNeedsMoreWorkersThanThereAreButNotOfOneThatWaitsItsTurn() {
-        job(0, JobState.QUEUED, "needs 4 workers, 1 of 4 are free", 0);
+        job(0, JobState.QUEUED, ReasonCode.WORKERS_BUSY.of(4, 1, 4), 0);
         assertThat(at(60 * MINUTE)).isEmpty();
 
-        job(60 * MINUTE, JobState.QUEUED, "needs 8 workers, the cluster has 4: start more, or lower x", 0);
+        job(60 * MINUTE, JobState.QUEUED, ReasonCode.CLUSTER_TOO_SMALL.of(8, 4), 0);
         assertThat(at(60 * MINUTE + 29 * SECOND)).isEmpty();
 
         Attention large = at(60 * MINUTE + 30 * SECOND).get(0);
@@ -212,24 +233,24 @@ class AttentionRuleTest {
         Attention waits = at(61 * SECOND).get(0);
 
         assertThat(waits.kind()).isEqualTo(Kind.JOB_WAITS);
-        assertThat(waits.detail()).isEqualTo("waits for data: no node has shard a.bin");
+        assertThat(waits.detail()).hasToString("waits for data: no node has shard a.bin");
         job(62 * SECOND, JobState.RUNNING, "", 6);
         assertThat(at(62 * SECOND)).isEmpty();
     }
 
     @Test
     void shouldTellOfACleaningThatWaitsButNotOfOneThatSaysHowFarItIs() {
-        cleaning(0, "12.5 of 80.0 MB, 9 documents, 8 kept, 1 data node, 1:05 left");
+        cleaning(0, ReasonCode.PREPARE_PROGRESS.of("12.5", "80.0", 9, 8, 1, ReasonCode.TIME_LEFT.of("1:05")));
         assertThat(at(60 * MINUTE)).isEmpty();
-        cleaning(30 * MINUTE, "all checkpoints so far are scored; the run has not ended");
+        cleaning(30 * MINUTE, ReasonCode.EVAL_UP_TO_DATE.of());
         assertThat(at(59 * MINUTE)).isEmpty();
-        cleaning(60 * MINUTE, "waits for a data node, the cluster has none that answers: start one");
+        cleaning(60 * MINUTE, Reason.plain("waits for a data node, the cluster has none that answers: start one"));
         assertThat(at(60 * MINUTE)).isEmpty();
 
         assertThat(kinds(at(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
     }
 
-    private void cleaning(long ms, String reason) {
+    private void cleaning(long ms, Reason reason) {
         JobView view = new JobView(
                 new JobId("prepare-0001"),
                 "texts",
@@ -247,6 +268,8 @@ class AttentionRuleTest {
                 START,
                 START,
                 new JobView.Cleaning(1, 2, 9, 8, 1, 65.0),
+                null,
+                0,
                 null);
         history.job(jobs.put("prepare-0001", view), view, START + ms);
     }
@@ -324,11 +347,12 @@ class AttentionRuleTest {
 
     @Test
     void shouldKeepTheTimeAtWhichAThingBegan() {
-        Attention first = new Attention(Kind.DISK_FULL, "node-1", START, List.of("node-1", "/data", "9 MB"), "");
-        Attention next =
-                new Attention(Kind.DISK_FULL, "node-1", START + SECOND, List.of("node-1", "/data", "8 MB"), "");
-        Attention other =
-                new Attention(Kind.DISK_FULL, "node-2", START + SECOND, List.of("node-2", "/data", "7 MB"), "");
+        Attention first =
+                new Attention(Kind.DISK_FULL, "node-1", START, List.of("node-1", "/data", "9 MB"), Reason.NONE);
+        Attention next = new Attention(
+                Kind.DISK_FULL, "node-1", START + SECOND, List.of("node-1", "/data", "8 MB"), Reason.NONE);
+        Attention other = new Attention(
+                Kind.DISK_FULL, "node-2", START + SECOND, List.of("node-2", "/data", "7 MB"), Reason.NONE);
 
         assertThat(AttentionRule.lasting(List.of(first), List.of(next, other)))
                 .extracting(Attention::sinceMs, one -> one.words().get(2))
@@ -385,8 +409,8 @@ class AttentionRuleTest {
     }
 
     private void worker(long ms, WorkerView.State state, int restarts) {
-        WorkerView view =
-                new WorkerView("node-1/w0", "node-1", 1, "cpu:0", null, state, 0, 0, restarts, "code 7", START + ms, 0);
+        WorkerView view = new WorkerView(
+                "node-1/w0", "node-1", 1, "cpu:0", null, state, 0, 0, restarts, Reason.plain("code 7"), START + ms, 0);
         history.worker(workers.put(view.id(), view), view, START + ms);
     }
 
@@ -403,7 +427,7 @@ class AttentionRuleTest {
         worker(12 * MINUTE, WorkerView.State.STOPPED, 6);
 
         assertThat(kinds(at(12 * MINUTE))).containsExactly(Kind.WORKER_GIVEN_UP);
-        assertThat(at(12 * MINUTE).get(0).detail()).isEqualTo("code 7");
+        assertThat(at(12 * MINUTE).get(0).detail()).hasToString("code 7");
     }
 
     @Test
@@ -411,7 +435,7 @@ class AttentionRuleTest {
         AttentionWords chinese = new AttentionWords("zh");
         assertThat(chinese.keys()).isEqualTo(AttentionWords.ENGLISH.keys()).hasSize(2 * Kind.values().length);
         for (Kind kind : Kind.values()) {
-            Attention attention = new Attention(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), "");
+            Attention attention = new Attention(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
             String english = AttentionWords.ENGLISH.sentence(attention);
             String other = chinese.sentence(attention);
             assertThat(AttentionWords.ENGLISH.toDo(attention)).doesNotContain("{");

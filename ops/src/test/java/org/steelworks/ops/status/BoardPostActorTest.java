@@ -13,6 +13,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.reason.Reason;
 
 class BoardPostActorTest {
     @TempDir
@@ -41,7 +42,7 @@ class BoardPostActorTest {
                     new WorkerView("node-2/w0", "node-2", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6))));
         }
         post.tell(new BoardPost.Tell(new StatusBoard.RunHappened(
-                new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, "complete", null))));
+                new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, Reason.plain("complete"), null))));
         post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(
                 new NodeFigures("node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), "1", "a", 0))));
 

@@ -32,6 +32,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.status.StatusChange.Subject;
 
 class StatusBoardActorTest {
@@ -172,7 +173,7 @@ class StatusBoardActorTest {
                 "j",
                 "pretrain",
                 JobState.RUNNING,
-                "",
+                Reason.NONE,
                 0,
                 40,
                 99,
@@ -250,7 +251,7 @@ class StatusBoardActorTest {
             kit.system().receptionist().tell(Receptionist.find(JobScheduler.NOTICES, listings.getRef()));
             var found = listings.receiveMessage(DEADLINE).getServiceInstances(JobScheduler.NOTICES);
             assertThat(found).hasSize(2);
-            found.forEach(board -> board.tell(new SchedulerNotice("pekko://a", false, "no room", START)));
+            found.forEach(board -> board.tell(new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START)));
             return found;
         });
         assertThat(next(queue).value())
@@ -289,7 +290,7 @@ class StatusBoardActorTest {
         snapshot();
 
         for (int i = 0; i < 3_000; i++) {
-            board.tell(new StatusBoard.RunHappened(new RunEvent(i, "a", "x", null, null, null, "", null)));
+            board.tell(new StatusBoard.RunHappened(new RunEvent(i, "a", "x", null, null, null, Reason.NONE, null)));
         }
 
         for (int i = 0; i < 3_000; i++) {

@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.ops.metrics.Meters;
@@ -25,8 +26,10 @@ class BoardNewsTest {
         BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
         WorkerId worker = WorkerId.parse("n/w0");
 
-        news.slot(new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", "", Instant.EPOCH, 0, 0, 0, 0));
-        news.slot(new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", "", Instant.EPOCH, 0, 0, 4, 120));
+        news.slot(
+                new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 0, 0));
+        news.slot(new SlotStatus(
+                worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 4, 120));
 
         assertThat(updates.stream()
                         .map(update -> ((StatusBoard.WorkerChanged) update).worker())
@@ -41,7 +44,7 @@ class BoardNewsTest {
 
         for (RunNotice.Type type : RunNotice.Type.values()) {
             news.run(new RunNews.Noticed(
-                    new RunId("r"), Instant.EPOCH, new RunNotice(type, 1, "", -1, "why", Double.NaN)));
+                    new RunId("r"), Instant.EPOCH, new RunNotice(type, 1, "", -1, Reason.plain("why"), Double.NaN)));
         }
 
         assertThat(updates)
@@ -84,7 +87,7 @@ class BoardNewsTest {
                     counted[0],
                     0,
                     "r",
-                    "",
+                    Reason.NONE,
                     Instant.EPOCH,
                     counted[1],
                     counted[2],
@@ -96,7 +99,7 @@ class BoardNewsTest {
         now[0] += 2_500;
         news.run(new RunNews.Noticed(
                 run, clock.instant(), RunNotice.of(RunNotice.Type.CHECKPOINT, 1, "", 10, "complete")));
-        news.run(new RunNews.Told(run, clock.instant(), RunNews.Told.PROGRESS, "", "half"));
+        news.run(new RunNews.Told(run, clock.instant(), RunNews.Told.PROGRESS, "", Reason.plain("half")));
 
         assertThat(meters.scrape(new ClusterSnapshot(0, 0, List.of(), List.of(), List.of(), List.of(), List.of())))
                 .contains("steel_stale_frames_total 6.0")

@@ -30,6 +30,8 @@ import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /**
@@ -67,13 +69,8 @@ public final class CoordinatorMachine {
      * @param trusted last step whose state is not in doubt
      * @param members one of which has the wrong state
      */
-    public record Doubt(long trusted, String reason, List<Member> members) {}
+    public record Doubt(long trusted, Reason reason, List<Member> members) {}
 
-    /** Why a run ended that goes on without anybody's word. */
-    public static final String SUSPENDED = "its node ends; it goes on from here when it is started again";
-
-    private static final String STOPPED = "stopped as requested";
-    private static final String DATA_CHANGED = "a change of its data comes in";
     /** Processes that end by a fault of their own without a step between before the run is given up. */
     private static final int CRASH_TRIES = 3;
     /** No input comes for so long only when this process itself was held up: nobody else is late then. */
@@ -112,7 +109,7 @@ public final class CoordinatorMachine {
     private final Set<Member> settling = new HashSet<>();
 
     /** Why a generation with another worker is to follow the step under way, or empty. */
-    private String joining = "";
+    private Reason joining = Reason.NONE;
     /** Last step that the newest generation is known to have decided. */
     private long decided;
 
@@ -123,8 +120,9 @@ public final class CoordinatorMachine {
 
     private GenerationPlan plan;
     private GenerationPlan pending;
+    private Reason pendingReason;
     private List<Member> chosen = List.of();
-    private String reason = "the run starts";
+    private Reason reason = ReasonCode.RUN_STARTS.of();
     private long phaseStartNs;
     private long lastSendNs;
     /** When the newest generation began or last decided a step. */
@@ -135,9 +133,9 @@ public final class CoordinatorMachine {
     private long unvalidated = -1;
 
     /** Why the run ends with a checkpoint of its last decided step, or empty while it trains on. */
-    private String ending = "";
+    private Reason ending = Reason.NONE;
     /** Why it has failed then, or empty where it was only stopped. */
-    private String failure = "";
+    private Reason failure = Reason.NONE;
 
     private long failUntilNs;
     private final RunSaves saves;
@@ -214,11 +212,11 @@ public final class CoordinatorMachine {
         history.recover();
         saves.enter(journalled);
         decided = Math.max(journalled.base().step(), accepted());
-        ending = stopWasRequested ? STOPPED : "";
+        ending = stopWasRequested ? ReasonCode.STOP_REQUESTED.of() : Reason.NONE;
         skipStep = journalled.skipStep();
         recovering = true;
         journalled.generation().members().forEach(missing::add);
-        reason = "the coordinator restarted";
+        reason = ReasonCode.COORDINATOR_RESTARTED.of();
     }
 
     /**
@@ -244,7 +242,7 @@ public final class CoordinatorMachine {
     public void onDataWaits(long nowNs) {
         dataWaits = true;
         if (phase == Phase.RUNNING) {
-            change(DATA_CHANGED, nowNs);
+            change(ReasonCode.DATA_CHANGED.of(), nowNs);
         }
     }
 
@@ -254,7 +252,7 @@ public final class CoordinatorMachine {
      *
      * @param why one sentence
      */
-    public void onFeedMoved(String why, long nowNs) {
+    public void onFeedMoved(Reason why, long nowNs) {
         if (phase == Phase.RUNNING || phase == Phase.FORMING) {
             change(why, nowNs);
         } else if (phase == Phase.WAITING) {
@@ -280,7 +278,7 @@ public final class CoordinatorMachine {
         skipStep = -1;
         nonFinite.forget();
         crashes = 0;
-        reason = "a new chapter begins";
+        reason = ReasonCode.CHAPTER_BEGINS.of();
         if (isEnding()) {
             end(step, false);
         }
@@ -300,7 +298,7 @@ public final class CoordinatorMachine {
         }
         for (Member older : List.copyOf(registered)) {
             if (older.worker().equals(member.worker()) && older.incarnation() < member.incarnation()) {
-                onExited(older, "its worker started again", nowNs);
+                onExited(older, ReasonCode.WORKER_RESTARTED.of(), nowNs);
             }
         }
         if (missing.resolve(member)) {
@@ -311,7 +309,7 @@ public final class CoordinatorMachine {
             return;
         }
         liveness.add(member);
-        port.event(notice(Type.JOINED, member, "registered with the run"));
+        port.event(notice(Type.JOINED, member, ReasonCode.REGISTERED.of()));
         if (phase == Phase.WAITING) {
             if (recovering && inGeneration == number && plan.generation().indexOf(member) >= 0) {
                 residents.add(member);
@@ -323,7 +321,7 @@ public final class CoordinatorMachine {
         } else if (phase == Phase.STOPPING) {
             expect(member);
         } else if (phase == Phase.RUNNING && wantsMore()) {
-            joining = member.worker() + " joins";
+            joining = ReasonCode.WORKER_JOINS.of(member.worker());
         }
     }
 
@@ -343,15 +341,15 @@ public final class CoordinatorMachine {
             enter(Phase.RUNNING, nowNs);
             if (data.generation() > number) {
                 // a change was made durable and its generation was not: what they decided since counts no more
-                change(DATA_CHANGED, nowNs);
+                change(ReasonCode.DATA_CHANGED.of(), nowNs);
             } else if (isEnding() && plan.lastStep() == settings.lastStep()) {
                 change(ending, nowNs);
             } else if (!isEnding() && plan.lastStep() < settings.lastStep()) {
-                change("its members were about to save their last step for a node that ended", nowNs);
+                change(ReasonCode.SHUTDOWN_INTERRUPTED.of(), nowNs);
             } else if (feedMoved) {
-                change("its blocks come from another node now", nowNs);
+                change(ReasonCode.FEED_MOVED.of(), nowNs);
             } else if (dataWaits) {
-                change(DATA_CHANGED, nowNs);
+                change(ReasonCode.DATA_CHANGED.of(), nowNs);
             }
             return;
         }
@@ -370,12 +368,12 @@ public final class CoordinatorMachine {
     }
 
     /** A worker's process has ended by no fault of its own, such as by a kill. */
-    public void onExited(Member member, String why, long nowNs) {
+    public void onExited(Member member, Reason why, long nowNs) {
         lost(member, why, nowNs);
     }
 
     /** A worker cannot be reached any more. Its process may be alive, and may register again with its state. */
-    public void onMissing(Member member, String why, long nowNs) {
+    public void onMissing(Member member, Reason why, long nowNs) {
         if (registered.contains(member)) {
             missing.add(member);
             leftRun(member, why, nowNs);
@@ -396,25 +394,22 @@ public final class CoordinatorMachine {
      * A worker's process has ended by a fault of its own. Some such ends in a row with no step between, on whichever
      * workers, end the run: the next try would end like them.
      */
-    public void onCrashed(Member member, String why, long nowNs) {
+    public void onCrashed(Member member, Reason why, long nowNs) {
         boolean concerned = registered.contains(member) && phase != Phase.WAITING && phase != Phase.ENDED;
         if (concerned && ++crashes >= CRASH_TRIES) {
             lost(member, why, nowNs);
-            onFailure(
-                    crashes + " workers crashed in a row at step " + (Math.max(0, accepted()) + 1) + ", the last one "
-                            + member.worker() + ": " + why,
-                    nowNs);
+            onFailure(ReasonCode.WORKERS_CRASH.of(crashes, Math.max(0, accepted()) + 1, member.worker(), why), nowNs);
             return;
         }
         lost(member, why, nowNs);
     }
 
-    private void lost(Member member, String why, long nowNs) {
+    private void lost(Member member, Reason why, long nowNs) {
         missing.resolve(member);
         leftRun(member, why, nowNs);
     }
 
-    private void leftRun(Member member, String why, long nowNs) {
+    private void leftRun(Member member, Reason why, long nowNs) {
         if (!registered.remove(member)) {
             return;
         }
@@ -439,7 +434,7 @@ public final class CoordinatorMachine {
             if (lossNs < 0) {
                 lossNs = nowNs;
             }
-            change(member.worker() + " was lost: " + why, nowNs);
+            change(ReasonCode.WORKER_LOST.of(member.worker(), why), nowNs);
         }
     }
 
@@ -447,12 +442,12 @@ public final class CoordinatorMachine {
 
     /** The user wants the run to stop: a checkpoint of the last decided step, then the end. */
     public void onStopRequested(long nowNs) {
-        endWith(STOPPED, nowNs);
+        endWith(ReasonCode.STOP_REQUESTED.of(), nowNs);
     }
 
     /** The run's node ends: the same, so that nothing is computed again when the run goes on. */
     public void onSuspended(long nowNs) {
-        endWith(SUSPENDED, nowNs);
+        endWith(ReasonCode.SUSPENDED.of(), nowNs);
     }
 
     /**
@@ -461,16 +456,16 @@ public final class CoordinatorMachine {
      *
      * @param why what, where, why, for people
      */
-    public void onFailure(String why, long nowNs) {
+    public void onFailure(Reason why, long nowNs) {
         if (phase == Phase.ENDED || !failure.isEmpty()) {
             return;
         }
         failure = why;
         failUntilNs = nowNs + FAILING_NS;
-        endWith("the run fails: " + why, nowNs);
+        endWith(ReasonCode.RUN_FAILS.of(why), nowNs);
     }
 
-    private void endWith(String why, long nowNs) {
+    private void endWith(Reason why, long nowNs) {
         if (phase == Phase.ENDED) {
             return;
         }
@@ -496,31 +491,32 @@ public final class CoordinatorMachine {
     }
 
     /** For people, why no checkpoint gets onto the disk or which workers the run waits for; otherwise empty. */
-    public String trouble() {
+    public Reason trouble() {
         if (awaitsHolders && !missing.isEmpty()) {
             return holderWait();
         }
-        return isEnding() && saves.failures() == failuresBeforeEnd ? "" : saves.trouble();
+        return isEnding() && saves.failures() == failuresBeforeEnd ? Reason.NONE : saves.trouble();
     }
 
-    private String holderWait() {
-        return "waits up to " + Liveness.seconds(MissingHolders.WAIT_NS) + " s for "
-                + missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", "))
-                + ", which may hold the state of step " + accepted() + "; after that the run rolls back";
+    private Reason holderWait() {
+        return ReasonCode.AWAITS_HOLDERS.of(
+                Liveness.seconds(MissingHolders.WAIT_NS),
+                missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", ")),
+                accepted());
     }
 
     // ---- changing the generation
 
-    private void change(String why, long nowNs) {
+    private void change(Reason why, long nowNs) {
         reason = why;
         someoneLate = false;
         awaitsHolders = false;
-        joining = "";
+        joining = Reason.NONE;
         round.begin();
         complaints.clear();
         pending = null;
         if (registered.isEmpty()) {
-            port.event(RunNotice.of(Type.WAITING, number, "", accepted(), "no worker is left: " + why));
+            port.event(RunNotice.of(Type.WAITING, number, "", accepted(), ReasonCode.NO_WORKER_LEFT.of(why)));
             enter(Phase.WAITING, nowNs);
             if (isEnding()) {
                 end(history.published(), false);
@@ -534,7 +530,7 @@ public final class CoordinatorMachine {
         }
     }
 
-    private void changeForLateness(String why, long nowNs) {
+    private void changeForLateness(Reason why, long nowNs) {
         change(why, nowNs);
         someoneLate = true;
     }
@@ -554,7 +550,7 @@ public final class CoordinatorMachine {
         liveness.heard(member);
         if (phase == Phase.STOPPING && stopped == number && round.isAsked(member)) {
             if (report.enteredIn() > number || (report.enteredIn() > 0 && report.enteredIn() <= closedGeneration)) {
-                expel(member, "its state is from generation " + report.enteredIn() + " of another history of the run");
+                expel(member, ReasonCode.FOREIGN_STATE.of(report.enteredIn()));
             } else {
                 round.answered(member, data.outdates(report) ? StopReport.empty() : report);
             }
@@ -576,14 +572,14 @@ public final class CoordinatorMachine {
                 .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.silenceLimitNs())
                 .toList();
         if (!silent.isEmpty()) {
-            silent.forEach(member -> expel(member, "no answer to Stop within " + waitedNs / 1_000_000 + " ms"));
+            silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000)));
             blaming = false;
             closeStopping(nowNs);
         }
     }
 
     /** A worker that is not heard may only be cut off: its own node decides whether the process has to go. */
-    private void expel(Member member, String why) {
+    private void expel(Member member, Reason why) {
         boolean keepsState = doubt == null && !liveness.allHeard(List.of(member));
         registered.remove(member);
         liveness.remove(member);
@@ -625,7 +621,7 @@ public final class CoordinatorMachine {
                 && answers.stream()
                         .noneMatch(said -> said.decided() == recovery.step() && said.enteredIn() >= journalled);
         if (recovery.step() < 0 || outdated) {
-            reason = reason + "; " + (outdated ? "step " + accepted() + " has no holder any more" : recovery.reason());
+            reason = reason.with(outdated ? ReasonCode.STEP_LOST.of(accepted()) : recovery.reason());
             enter(Phase.FINDING_BASE, nowNs);
             port.findBase();
             return;
@@ -635,7 +631,7 @@ public final class CoordinatorMachine {
         record(history.accept(answers, recovery.step()));
         boolean unknown = recovery.decision() == null && !history.knows(recovery.step());
         if (unknown || accepted() < recovery.step() - 1) {
-            reason = reason + "; " + history.lost(unknown ? recovery.step() : recovery.step() - 1);
+            reason = reason.with(history.lost(unknown ? recovery.step() : recovery.step() - 1));
             enter(Phase.FINDING_BASE, nowNs);
             port.findBase();
             return;
@@ -674,7 +670,7 @@ public final class CoordinatorMachine {
         if (excluded.isPresent() && round.canSpare(excluded.get())) {
             expel(excluded.get(), rule.reason());
         }
-        reason = reason + "; " + rule.reason();
+        reason = reason.with(rule.reason());
     }
 
     private void record(List<StableStep> fresh) {
@@ -685,11 +681,11 @@ public final class CoordinatorMachine {
     }
 
     /** The newest valid checkpoint, or the beginning. */
-    public void onBaseFound(Base base, String why, long nowNs) {
+    public void onBaseFound(Base base, Reason why, long nowNs) {
         if (phase != Phase.FINDING_BASE) {
             return;
         }
-        reason = reason + "; " + why;
+        reason = reason.with(why);
         List<BitSet> none = chosen.stream().map(m -> new BitSet()).toList();
         history.goOnFrom(base.step());
         form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, none, why), base.step(), nowNs);
@@ -725,6 +721,7 @@ public final class CoordinatorMachine {
             nonFinite.forget();
             skipStep = skipStep > data.step() ? -1 : skipStep;
         }
+        pendingReason = reason.with(ranks.reason());
         pending = new GenerationPlan(
                 generation,
                 base,
@@ -738,7 +735,7 @@ public final class CoordinatorMachine {
                 data,
                 saving.since(),
                 validation,
-                reason + "; " + ranks.reason());
+                pendingReason.english());
         enter(Phase.JOURNALING, nowNs);
         if (dataComesIn) {
             port.placeData(data);
@@ -769,8 +766,8 @@ public final class CoordinatorMachine {
         enter(Phase.FORMING, nowNs);
         saves.enter(plan);
         watch(nowNs);
-        port.event(RunNotice.of(Type.GENERATION, number, "", plan.base().step(), plan.reason()));
-        String repeating = repeats.formed(plan.reason());
+        port.event(RunNotice.of(Type.GENERATION, number, "", plan.base().step(), pendingReason));
+        Reason repeating = repeats.formed(pendingReason);
         if (!repeating.isEmpty()) {
             port.event(RunNotice.of(Type.REPEATING, number, "", plan.base().step(), repeating));
         }
@@ -827,7 +824,7 @@ public final class CoordinatorMachine {
         } else if (notice instanceof StepNotice.Settled) {
             onSettled(member, nowNs);
         } else if (notice instanceof StepNotice.Failed failed) {
-            onFailure(failed.reason(), nowNs);
+            onFailure(Reason.plain(failed.reason()), nowNs);
         }
     }
 
@@ -860,13 +857,13 @@ public final class CoordinatorMachine {
         if (phase == Phase.FORMING && ready.containsAll(plan.generation().members())) {
             standstill.formed();
             enter(Phase.RUNNING, nowNs);
-            port.event(RunNotice.of(Type.READY, number, "", plan.base().step(), "all members are ready"));
+            port.event(RunNotice.of(Type.READY, number, "", plan.base().step(), ReasonCode.ALL_READY.of()));
             if (last.isFinishedBy(members()) || isEnding()) {
                 tryEnd(nowNs);
             } else if (wantsMore()) {
-                change("a worker that registered meanwhile joins", nowNs);
+                change(ReasonCode.LATE_WORKER_JOINS.of(), nowNs);
             } else if (dataWaits) {
-                change(DATA_CHANGED, nowNs);
+                change(ReasonCode.DATA_CHANGED.of(), nowNs);
             }
         }
     }
@@ -875,7 +872,7 @@ public final class CoordinatorMachine {
     private void onSettled(Member member, long nowNs) {
         settling.remove(member);
         if (phase == Phase.RUNNING && !last.hasBegun() && settling.isEmpty()) {
-            change("all members have the state they are to hold", nowNs);
+            change(ReasonCode.STATE_COPIED.of(), nowNs);
         }
     }
 
@@ -915,8 +912,7 @@ public final class CoordinatorMachine {
     private void recovered(long step, long nowNs) {
         double seconds = (nowNs - lossNs) / 1e9;
         lossNs = -1;
-        port.event(
-                new RunNotice(Type.RECOVERED, number, "", step, "the first step after the loss is decided", seconds));
+        port.event(new RunNotice(Type.RECOVERED, number, "", step, ReasonCode.RECOVERED.of(), seconds));
     }
 
     /** Ledger and metrics have all steps up to {@code step} on disk. */
@@ -983,7 +979,7 @@ public final class CoordinatorMachine {
             enter(Phase.ENDED, nowNs);
             end(plan.lastStep(), completed);
         } else {
-            change("training resumes after step " + plan.lastStep(), nowNs);
+            change(ReasonCode.TRAINING_RESUMES.of(plan.lastStep()), nowNs);
         }
     }
 
@@ -993,10 +989,10 @@ public final class CoordinatorMachine {
             return;
         }
         phase = Phase.ENDED;
-        String why = completed ? "the last step is done" : ending;
+        Reason why = completed ? ReasonCode.COMPLETED.of() : ending;
         port.event(RunNotice.of(Type.ENDED, number, "", step, why));
         for (Member member : registered) {
-            port.release(member, why);
+            port.release(member, why.english());
         }
         port.ended(step, completed);
     }
@@ -1014,7 +1010,9 @@ public final class CoordinatorMachine {
     private void complain(Member member, StepNotice.Overdue overdue, long nowNs) {
         complaints.heard(plan.generation().indexOf(member), overdue, nowNs);
         port.event(notice(
-                Type.OVERDUE, member, "step " + overdue.step() + " is overdue, missing from " + overdue.missing()));
+                Type.OVERDUE,
+                member,
+                ReasonCode.STEP_OVERDUE.of(overdue.step()).with(ReasonCode.DATA_MISSING.of(overdue.missing()))));
     }
 
     /** Whom all others miss: its answer to Stop would not keep it in the run, so nobody waits for that. */
@@ -1028,31 +1026,27 @@ public final class CoordinatorMachine {
         if (lossNs < 0) {
             lossNs = complaints.sinceNs();
         }
-        silent().ifPresent(member -> expel(member, "no other member has its frames of step " + complaints.step()));
+        silent().ifPresent(member -> expel(member, ReasonCode.FRAMES_MISSING.of(complaints.step())));
         complaints.endRound();
-        changeForLateness("step " + complaints.step() + " did not end in time", nowNs);
+        changeForLateness(ReasonCode.STEP_LATE.of(complaints.step()), nowNs);
     }
 
     private void onNonFinite(StepNotice.NonFinite said, long nowNs) {
-        String what = "step " + said.step() + " is not finite (" + said.what() + ")";
+        Reason what = ReasonCode.NON_FINITE.of(said.step(), said.what());
         port.event(RunNotice.of(Type.NON_FINITE, number, "", said.step(), what));
         switch (nonFinite.tried(said)) {
             case ALIKE -> {
                 if (settings.skipNonFinite()) {
                     skipStep = said.step();
-                    change(what + " twice alike: it is skipped as train.non_finite says", nowNs);
+                    change(ReasonCode.NON_FINITE_SKIPPED.of(what), nowNs);
                 } else {
-                    onFailure(
-                            what + " twice alike, so data or mathematics are at fault; train.non_finite is stop."
-                                    + " Lower train.optimizer.lr, look at the step's samples, or set train.non_finite: skip",
-                            nowNs);
+                    onFailure(ReasonCode.NON_FINITE_STOPS.of(what), nowNs);
                 }
             }
-            case NEVER_ALIKE ->
-                fail(what + " with other bits on each of " + nonFinite.tries() + " tries: a device computes wrongly");
+            case NEVER_ALIKE -> fail(ReasonCode.NON_FINITE_VARIES.of(what, nonFinite.tries()));
             case OPEN -> {
                 rotation++;
-                change(what + ": other workers compute its leaves again", nowNs);
+                change(ReasonCode.NON_FINITE_RETRIED.of(what), nowNs);
             }
         }
     }
@@ -1067,8 +1061,8 @@ public final class CoordinatorMachine {
         }
         Member primary = plan.generation().members().get(said.primary());
         long trusted = Math.max(0, said.step() - settings.weightsDigestEvery());
-        String why = member.worker() + " and " + primary.worker() + " have different weights of bucket " + said.bucket()
-                + " behind step " + said.step() + ": memory of one of them changed by itself, after step " + trusted;
+        Reason why =
+                ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), said.bucket(), said.step(), trusted);
         port.event(notice(Type.DIFFERS, member, why));
         // it may have changed between that comparison and the save of the same step
         doubt = new Doubt(Math.max(0, trusted - 1), why, List.of(member, primary));
@@ -1085,7 +1079,7 @@ public final class CoordinatorMachine {
             } else {
                 registered.remove(member);
                 liveness.remove(member);
-                port.release(member, doubt.reason());
+                port.release(member, doubt.reason().english());
             }
         }
         doubt = null;
@@ -1097,11 +1091,11 @@ public final class CoordinatorMachine {
     }
 
     /** The end without a further checkpoint: there is no state, it is doubtful, or it was saved just now. */
-    private void fail(String why) {
+    private void fail(Reason why) {
         phase = Phase.ENDED;
         port.event(RunNotice.of(Type.FAILED, number, "", accepted(), why));
         for (Member member : registered) {
-            port.release(member, why);
+            port.release(member, why.english());
         }
         port.failed(why);
     }
@@ -1125,7 +1119,7 @@ public final class CoordinatorMachine {
     }
 
     /** A checkpoint could not be written: training goes on, and it is tried again. */
-    public void onPublishFailed(long step, String why, long nowNs) {
+    public void onPublishFailed(long step, Reason why, long nowNs) {
         saves.onFailed(step, why, nowNs);
     }
 
@@ -1164,7 +1158,7 @@ public final class CoordinatorMachine {
             failUntilNs = nowNs + FAILING_NS;
         }
         if (nowNs >= failUntilNs || saves.failures() - failuresBeforeEnd >= FAILING_SAVES) {
-            fail(failure + (saves.trouble().isEmpty() ? "" : "; besides, " + saves.trouble()));
+            fail(failure.and(saves.trouble()));
         }
     }
 
@@ -1187,12 +1181,11 @@ public final class CoordinatorMachine {
                     .filter(member -> !ready.contains(member))
                     .toList();
             if (standstill.formingFailed(late.size() == members())) {
-                String why = "not ready after " + Liveness.seconds(standstill.quietNs())
-                        + " s without progress, in several generations";
+                Reason why = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.quietNs()));
                 late.forEach(member -> expel(member, why));
             }
             changeForLateness(
-                    "not ready in time: " + late.stream().map(Member::worker).toList(), nowNs);
+                    ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()), nowNs);
             return;
         }
         reportLongWork(nowNs);
@@ -1214,14 +1207,14 @@ public final class CoordinatorMachine {
             lossNs = first.sinceNs();
         }
         verdicts.forEach(verdict -> expel(verdict.member(), verdict.reason()));
-        change(first.member().worker() + " was lost: " + first.reason(), nowNs);
+        change(ReasonCode.WORKER_LOST.of(first.member().worker(), first.reason()), nowNs);
         return true;
     }
 
     private void tickRunning(long nowNs) {
         boolean finished = last.isFinishedBy(members());
         if (saves.isRetryDue(nowNs) && (!last.hasBegun() || (finished && history.published() < plan.lastStep()))) {
-            change("a checkpoint that could not be written is tried again", nowNs);
+            change(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
         // once the files have all parts of the last checkpoint, the run needs no worker any more
@@ -1272,9 +1265,9 @@ public final class CoordinatorMachine {
                         .map(liveness::activity)
                         .max(Comparator.naturalOrder())
                         .orElseThrow();
-        String doing = busiest == Activity.IDLE ? "transferring weights or gradients" : busiest.text();
+        Reason doing = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
         if (busiest.isWork() || standstill.quietNs() < Standstill.STEP_NS) {
-            String what = "no new step for " + Liveness.seconds(nowNs - decidedNs) + " s; the workers are " + doing;
+            Reason what = ReasonCode.WORKING.of(Liveness.seconds(nowNs - decidedNs), doing);
             port.event(RunNotice.of(Type.WORKING, number, "", decided, what));
         }
     }
@@ -1301,7 +1294,7 @@ public final class CoordinatorMachine {
         lastSendNs = nowNs;
     }
 
-    private RunNotice notice(Type type, Member member, String why) {
+    private RunNotice notice(Type type, Member member, Reason why) {
         return RunNotice.of(type, number, member.worker().toString(), accepted(), why);
     }
 }

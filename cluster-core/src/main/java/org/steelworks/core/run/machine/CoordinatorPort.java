@@ -6,6 +6,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 
 /** What a {@link CoordinatorMachine} causes. Every call returns at once; answers come back as inputs of the machine. */
 public interface CoordinatorPort {
@@ -28,10 +29,10 @@ public interface CoordinatorPort {
     void release(Member member, String reason);
 
     /** Have a worker's node kill and restart its process. */
-    void expel(Member member, String reason);
+    void expel(Member member, Reason reason);
 
     /** The same for a worker that the coordinator does not hear. If its node still hears it, it keeps its process and its state. */
-    void expelIfSilent(Member member, String reason);
+    void expelIfSilent(Member member, Reason reason);
 
     /** Make a plan durable before anybody hears of it; answered by journaled. */
     void journal(GenerationPlan plan);
@@ -65,5 +66,5 @@ public interface CoordinatorPort {
     void ended(long step, boolean completed);
 
     /** The run cannot go on. */
-    void failed(String reason);
+    void failed(Reason reason);
 }

@@ -9,6 +9,8 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.progress.StallLimit;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Decides from heartbeats which workers are dead and which are hung. A worker without heartbeats is dead. A worker whose device
@@ -35,7 +37,7 @@ final class Liveness {
     private static final long PAUSE_NS_PER_BYTE = 1;
 
     /** A worker that has to be replaced, and the reason. */
-    record Verdict(Member member, long sinceNs, String reason) {}
+    record Verdict(Member member, long sinceNs, Reason reason) {}
 
     private static final class Worker {
         private long silentNs;
@@ -151,11 +153,11 @@ final class Liveness {
             Worker worker = workers.get(member);
             if (worker.silentAloneNs >= silenceLimitNs() || worker.silentNs >= allSilentNs) {
                 verdicts.add(new Verdict(
-                        member, nowNs - worker.silentNs, "no heartbeat for " + seconds(worker.silentNs) + " s"));
+                        member, nowNs - worker.silentNs, ReasonCode.NO_HEARTBEAT.of(seconds(worker.silentNs))));
             } else if (isHung(worker)) {
                 anyHung = true;
-                String reason = "no progress for " + seconds(worker.stalledNs) + " s while "
-                        + worker.last.activity().text();
+                Reason reason = ReasonCode.NO_PROGRESS.of(
+                        seconds(worker.stalledNs), worker.last.activity().reason());
                 verdicts.add(new Verdict(member, nowNs - worker.stalledNs, reason));
             }
         }

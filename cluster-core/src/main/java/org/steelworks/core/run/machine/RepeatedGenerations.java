@@ -3,6 +3,8 @@ package org.steelworks.core.run.machine;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Notices a run that forms generation after generation for the same cause and decides no new step. */
 final class RepeatedGenerations {
@@ -19,19 +21,17 @@ final class RepeatedGenerations {
     /**
      * A generation was formed.
      *
-     * @param reason its cause, optionally followed by a semicolon and details
-     * @return the report for people at every fifth generation with this cause, otherwise an empty string
+     * @param reason its cause; details are not compared
+     * @return the report for people at every fifth generation with this cause, otherwise an empty reason
      */
-    String formed(String reason) {
-        String cause = reason.split(";", 2)[0];
-        String kind = NUMBERS.matcher(cause).replaceAll("0");
+    Reason formed(Reason reason) {
+        Reason cause = reason.summary();
+        String kind = NUMBERS.matcher(cause.english()).replaceAll("0");
         if (counts.size() >= MAX_CAUSES && !counts.containsKey(kind)) {
-            return "";
+            return Reason.NONE;
         }
         int count = counts.merge(kind, 1, Integer::sum);
-        return count % REPORTED_AT == 0
-                ? count + " generations were formed without a new step, each for the same cause: " + cause
-                : "";
+        return count % REPORTED_AT == 0 ? ReasonCode.REPEATING.of(count, cause) : Reason.NONE;
     }
 
     /** A step was decided. Steps that are replayed after a return to a checkpoint are not new. */

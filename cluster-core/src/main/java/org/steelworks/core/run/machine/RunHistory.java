@@ -7,6 +7,8 @@ import java.util.TreeMap;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** How far the run has come: which steps were decided for good, which of them are in its files, and which state is saved. */
 final class RunHistory {
@@ -121,8 +123,7 @@ final class RunHistory {
     }
 
     /** Members forget what was recorded: where the files that had it are gone, only computing it again fills the gap. */
-    String lost(long through) {
-        return "steps " + (accepted + 1) + " to " + through
-                + " were recorded in files that are gone, and are computed again";
+    Reason lost(long through) {
+        return ReasonCode.RECORDS_GONE.of(accepted + 1, through);
     }
 }

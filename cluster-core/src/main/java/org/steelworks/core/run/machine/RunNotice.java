@@ -1,6 +1,7 @@
 package org.steelworks.core.run.machine;
 
 import java.util.Locale;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Something worth telling of a run: one line of {@code events.jsonl}.
@@ -9,10 +10,10 @@ import java.util.Locale;
  * @param generation number of the generation concerned
  * @param worker worker concerned, or empty
  * @param step step concerned, or -1 where it concerns none
- * @param reason one sentence
+ * @param cause why
  * @param recoverySeconds seconds from the loss to the next decided step for RECOVERED, else NaN
  */
-public record RunNotice(Type type, long generation, String worker, long step, String reason, double recoverySeconds) {
+public record RunNotice(Type type, long generation, String worker, long step, Reason cause, double recoverySeconds) {
     /** Kinds of notices. */
     public enum Type {
         WAITING,
@@ -48,7 +49,17 @@ public record RunNotice(Type type, long generation, String worker, long step, St
         }
     }
 
-    public static RunNotice of(Type type, long generation, String worker, long step, String reason) {
+    public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {
         return new RunNotice(type, generation, worker, step, reason, Double.NaN);
+    }
+
+    /** A notice with a text that has no code. */
+    public static RunNotice of(Type type, long generation, String worker, long step, String text) {
+        return of(type, generation, worker, step, Reason.plain(text));
+    }
+
+    /** The cause in English. */
+    public String reason() {
+        return cause.english();
     }
 }

@@ -9,6 +9,8 @@ import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /** The coordinator's decisions about checkpoints: which are due, which continue in a new generation, and which are tried again. */
@@ -98,10 +100,7 @@ final class RunSaves {
         parts.add(part);
         long overflow = parts.overflow();
         if (overflow >= 0) {
-            onFailed(
-                    overflow,
-                    "earlier checkpoints are still being published: the disk is slower than the schedule",
-                    nowNs);
+            onFailed(overflow, ReasonCode.SAVES_TOO_SLOW.of(), nowNs);
         }
         handOver(nowNs);
     }
@@ -125,7 +124,7 @@ final class RunSaves {
         expected.add(plan.lastStep());
         for (long step : parts.lost(member, expected, savedThrough)) {
             if (expected.contains(step) && (step != timer.named() || isScheduled(step))) {
-                onFailed(step, "the report of the part that " + member.worker() + " writes did not arrive", nowNs);
+                onFailed(step, ReasonCode.PART_MISSING.of(member.worker()), nowNs);
             } else {
                 // the member heard of a timed checkpoint too late, or reported its part to an earlier coordinator
                 retry.abandoned(step);
@@ -134,7 +133,7 @@ final class RunSaves {
         }
     }
 
-    void onFailed(long step, String why, long nowNs) {
+    void onFailed(long step, Reason why, long nowNs) {
         port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, why));
         failures++;
         retry.failed(step, why, plan != null && step >= plan.lastStep(), nowNs);
@@ -163,7 +162,7 @@ final class RunSaves {
         history.onPublished(step);
         retry.published(step, nowNs);
         timer.published(step, nowNs);
-        port.event(RunNotice.of(Type.CHECKPOINT, generation(), "", step, "checkpoint published"));
+        port.event(RunNotice.of(Type.CHECKPOINT, generation(), "", step, ReasonCode.CHECKPOINT_PUBLISHED.of()));
     }
 
     private long generation() {
@@ -185,7 +184,7 @@ final class RunSaves {
     }
 
     /** For people, why there is no checkpoint; empty if the newest save did not fail. */
-    String trouble() {
+    Reason trouble() {
         return retry.trouble();
     }
 }

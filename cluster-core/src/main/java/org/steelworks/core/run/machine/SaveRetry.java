@@ -3,6 +3,8 @@ package org.steelworks.core.run.machine;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Which checkpoints are being written, when one that could not be is tried again, and what is said of it meanwhile. A save
@@ -20,7 +22,7 @@ final class SaveRetry {
     private final TreeSet<Long> underWay = new TreeSet<>();
     private int failures;
     private long step = -1;
-    private String why = "";
+    private Reason why = Reason.NONE;
     private boolean atEnd;
     private long dueNs = -1;
 
@@ -50,7 +52,7 @@ final class SaveRetry {
      *
      * @param last whether the run has no further step
      */
-    void failed(long ofStep, String reason, boolean last, long nowNs) {
+    void failed(long ofStep, Reason reason, boolean last, long nowNs) {
         underWay.remove(ofStep);
         failures++;
         step = ofStep;
@@ -91,11 +93,10 @@ final class SaveRetry {
     }
 
     /** For people, why there is no checkpoint; empty where the newest save did not fail. */
-    String trouble() {
+    Reason trouble() {
         if (failures == 0) {
-            return "";
+            return Reason.NONE;
         }
-        return "the checkpoint of step " + step + " could not be written: " + why + "; "
-                + (atEnd ? "its workers keep the state" : "training goes on") + " and it is tried again";
+        return (atEnd ? ReasonCode.LAST_SAVE_FAILED : ReasonCode.SAVE_FAILED).of(step, why);
     }
 }

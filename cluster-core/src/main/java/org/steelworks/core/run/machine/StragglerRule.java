@@ -6,6 +6,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Which member all others wait for: one whose leaves take {@link #SLOW} times as long as the others' in the middle, twice in a row.
@@ -29,7 +31,7 @@ final class StragglerRule {
      * @param slow whether the member is slow now, or is no more
      * @param reason a sentence
      */
-    record Finding(boolean slow, String reason) {}
+    record Finding(boolean slow, Reason reason) {}
 
     /**
      * A member says how long its leaves of a step take it. All have as many of them, or one more.
@@ -55,16 +57,14 @@ final class StragglerRule {
         turns.remove(member);
         if (isSlow) {
             slow.remove(member);
-            return new Finding(false, "it is as fast as the others again");
+            return new Finding(false, ReasonCode.STEADY.of());
         }
         slow.add(member);
         return new Finding(
                 true,
-                String.format(
-                        Locale.ROOT,
-                        "its leaves take it %.3g s and the others %.3g s: steps take up to %d times as long as without it",
-                        ns / 1e9,
-                        others / 1e9,
+                ReasonCode.SLOW.of(
+                        String.format(Locale.ROOT, "%.3g", ns / 1e9),
+                        String.format(Locale.ROOT, "%.3g", others / 1e9),
                         Math.round((double) ns / Math.max(1, others))));
     }
 

@@ -23,6 +23,7 @@ import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
@@ -56,12 +57,12 @@ class CoordinatorMachineTest {
         }
 
         @Override
-        public void expel(Member member, String reason) {
+        public void expel(Member member, Reason reason) {
             said.add("expel " + member.worker().slot());
         }
 
         @Override
-        public void expelIfSilent(Member member, String reason) {
+        public void expelIfSilent(Member member, Reason reason) {
             said.add("expel if silent " + member.worker().slot());
         }
 
@@ -117,7 +118,7 @@ class CoordinatorMachineTest {
         }
 
         @Override
-        public void failed(String reason) {
+        public void failed(Reason reason) {
             said.add("failed: " + reason);
         }
     }
@@ -156,7 +157,7 @@ class CoordinatorMachineTest {
 
     private void plan() {
         members.forEach(member -> machine.onStopReport(member, machine.number(), StopReport.empty(), nowNs));
-        machine.onBaseFound(Base.initial(), "the beginning", nowNs);
+        machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
         machine.onJournaled(effects.journalled.generation().number(), nowNs);
     }
 
@@ -214,13 +215,13 @@ class CoordinatorMachineTest {
     void shouldFailTheRunWhenWorkersKeepCrashingAtTheSameStep() {
         run(member(0, 1), member(1, 1));
         for (int life = 2; life <= 3; life++) {
-            machine.onCrashed(members.get(1), "illegal address in layer 3", nowNs);
+            machine.onCrashed(members.get(1), Reason.plain("illegal address in layer 3"), nowNs);
             members.set(1, member(1, life));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
         }
 
-        machine.onCrashed(members.get(0), "illegal address in layer 3", nowNs);
+        machine.onCrashed(members.get(0), Reason.plain("illegal address in layer 3"), nowNs);
         machine.onStopReport(members.get(1), machine.number(), StopReport.empty(), nowNs);
 
         assertThat(effects.said.get(effects.said.size() - 1))
@@ -233,11 +234,11 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
         for (int life = 2; life <= 8; life++) {
             machine.onNotice(members.get(0), new StepNotice.Stable(machine.number(), 1, List.of()), nowNs);
-            machine.onCrashed(members.get(1), "out of memory", nowNs);
+            machine.onCrashed(members.get(1), Reason.plain("out of memory"), nowNs);
             members.set(1, member(1, life));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
-            machine.onExited(members.get(1), "was killed (signal 9)", nowNs);
+            machine.onExited(members.get(1), Reason.plain("was killed (signal 9)"), nowNs);
             members.set(1, member(1, life + 100));
             machine.onRegistered(members.get(1), 0, nowNs);
             form();
@@ -292,7 +293,7 @@ class CoordinatorMachineTest {
         assertThat(waits).containsExactly(10L, 20L, 40L, 80L, 160L, 320L);
         assertThat(reasons(RunNotice.Type.REPEATING))
                 .containsExactly(
-                        "5 generations were formed without a new step, each for the same cause: not ready in time: [n/w0, n/w1]");
+                        "5 generations were formed without a new step, each for the same cause: these workers were not ready in time: [n/w0, n/w1]");
     }
 
     @Test
@@ -500,7 +501,7 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
         machine.onDataWaits(nowNs);
         machine.onStopReport(members.get(0), machine.number(), at(7, 1), nowNs);
-        machine.onExited(members.get(1), "cut off", nowNs);
+        machine.onExited(members.get(1), Reason.plain("cut off"), nowNs);
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
 
@@ -517,7 +518,7 @@ class CoordinatorMachineTest {
     @Test
     void shouldLetAWorkerInBetweenStepsAndShareOutAnewOnceItHasItsState() {
         run(member(0, 1), member(1, 1));
-        machine.onExited(members.get(1), "killed", nowNs);
+        machine.onExited(members.get(1), Reason.plain("killed"), nowNs);
         machine.onStopReport(members.get(0), machine.number(), at(7, 1), nowNs);
         machine.onJournaled(2, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
@@ -601,7 +602,7 @@ class CoordinatorMachineTest {
         members.forEach(member -> successor.onStopReport(member, 1, at(9, 1, 8), nowNs));
 
         assertThat(later.said).contains("find base");
-        successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), "the newest checkpoint", nowNs);
+        successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), Reason.plain("the newest checkpoint"), nowNs);
         assertThat(later.journalled.reason()).contains("steps 6 to 7 were recorded in files that are gone");
         assertThat(later.journalled.base().step()).isEqualTo(4);
     }
@@ -626,7 +627,7 @@ class CoordinatorMachineTest {
         machine.onRegistered(stale, 0, nowNs);
         stopAt(4, 1);
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
-        assertThat(machine.trouble()).contains("120 s for a/w0").contains("step 9");
+        assertThat(machine.trouble().english()).contains("120 s for a/w0").contains("step 9");
     }
 
     @Test
@@ -742,7 +743,7 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
 
         machine.onRecorded(6, nowNs);
-        machine.onFailure("no blocks can be fed", nowNs);
+        machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
         assertThat(effects.said).doesNotContain("failed: no blocks can be fed");
@@ -755,10 +756,10 @@ class CoordinatorMachineTest {
     void shouldFailInBoundedTimeWhenTheLastStepCannotBeSaved() {
         run(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
-        machine.onFailure("no blocks can be fed", nowNs);
+        machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
-        machine.onPublishFailed(7, "No space left on device", nowNs);
+        machine.onPublishFailed(7, Reason.plain("No space left on device"), nowNs);
 
         for (int i = 0; i < 1000 && machine.phase() != Phase.ENDED; i++) {
             nowNs += SECOND / 10;
@@ -766,12 +767,12 @@ class CoordinatorMachineTest {
             if (machine.phase() == Phase.STOPPING) {
                 stopAt(7, machine.number());
                 enterLast(7, machine.number());
-                machine.onPublishFailed(7, "No space left on device", nowNs);
+                machine.onPublishFailed(7, Reason.plain("No space left on device"), nowNs);
             }
         }
 
         assertThat(effects.said.get(effects.said.size() - 1))
-                .startsWith("failed: no blocks can be fed; besides, the checkpoint of step 7 could not be written:"
+                .startsWith("failed: no blocks can be fed; the checkpoint of step 7 could not be written:"
                         + " No space left on device");
         assertThat(nowNs).isLessThan(100 * SECOND);
     }

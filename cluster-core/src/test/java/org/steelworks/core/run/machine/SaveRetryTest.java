@@ -3,6 +3,7 @@ package org.steelworks.core.run.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.reason.Reason;
 
 class SaveRetryTest {
     private static final long SECOND = 1_000_000_000L;
@@ -10,7 +11,7 @@ class SaveRetryTest {
     private final SaveRetry saves = new SaveRetry();
 
     private long pauseAfterFailure(boolean last) {
-        saves.failed(40, "No space left on device", last, 0);
+        saves.failed(40, Reason.plain("No space left on device"), last, 0);
         long seconds = 1;
         while (!saves.due(seconds * SECOND)) {
             seconds++;
@@ -36,20 +37,20 @@ class SaveRetryTest {
 
     @Test
     void shouldSayWhyThereIsNoCheckpointUntilThereIsOne() {
-        assertThat(saves.trouble()).isEmpty();
-        saves.failed(40, "No space left on device", false, 0);
+        assertThat(saves.trouble().english()).isEmpty();
+        saves.failed(40, Reason.plain("No space left on device"), false, 0);
         assertThat(saves.trouble())
-                .isEqualTo("the checkpoint of step 40 could not be written: No space left on device;"
-                        + " training goes on and it is tried again");
+                .hasToString("the checkpoint of step 40 could not be written: No space left on device;"
+                        + " training continues and it is tried again");
         saves.published(60, 0);
-        assertThat(saves.trouble()).isEmpty();
+        assertThat(saves.trouble().english()).isEmpty();
     }
 
     @Test
     void shouldLeaveASaveAloneThatIsStillBeingWritten() {
         saves.begun(20);
         saves.begun(40);
-        saves.failed(40, "the save of step 20 is still in flight", true, 0);
+        saves.failed(40, Reason.plain("the save of step 20 is still in flight"), true, 0);
         assertThat(saves.due(1000 * SECOND)).isFalse();
 
         saves.published(20, 5 * SECOND);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.Faults;
 
 @Faults(21)
@@ -27,14 +28,10 @@ class StragglerRuleTest {
     @Test
     void shouldNameWhoIsSlowTwiceInARowAndTellWhenThatIsOver() {
         assertThat(turn(1000)).isNull();
-        assertThat(turn(1000))
-                .isEqualTo(
-                        new StragglerRule.Finding(
-                                true,
-                                "its leaves take it 1.00 s and the others 0.100 s: steps take up to 10 times as long as without it"));
+        assertThat(turn(1000)).isEqualTo(new StragglerRule.Finding(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
         assertThat(turn(1000)).as("said once").isNull();
         assertThat(turn(110)).isNull();
-        assertThat(turn(110)).isEqualTo(new StragglerRule.Finding(false, "it is as fast as the others again"));
+        assertThat(turn(110)).isEqualTo(new StragglerRule.Finding(false, ReasonCode.STEADY.of()));
     }
 
     @Test

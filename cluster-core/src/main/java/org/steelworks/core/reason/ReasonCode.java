@@ -1,0 +1,284 @@
+package org.steelworks.core.reason;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The kinds of {@link Reason}, each with its English sentence. In a sentence, {@code {0}} stands for the first argument, and {@code
+ * {0:step}} for a count with its noun. The sentences may be reworded. Names and the order of arguments are stored in files and are part
+ * of the API, so they stay as they are.
+ */
+public enum ReasonCode {
+    // Composition
+    TEXT("{0}"),
+    LIST("{0}"),
+    NAMED("{0}: {1}"),
+
+    // The queue and the states of jobs
+    JOB_STARTS("the job is about to start"),
+    CLUSTER_TOO_SMALL("the job needs {0:worker}, the cluster has {1}: start more, or lower cluster.workers.min"),
+    WORKERS_BUSY("the job needs {0:worker}, {1} of {2} are free"),
+    TOO_MANY_RUNS("the job waits for a run to end: {0} may run at once"),
+    TOKEN_LIMIT("the job waits for another run of the token '{0}', which may have {1:worker} at once"),
+    QUEUED_AFTER("the job is queued after job {0} (priority {1})"),
+    STOP_SAVES("the job saves a checkpoint first"),
+    STOP_DROPS_UNITS("the job abandons its unfinished units and keeps the finished ones"),
+    STOPPED("stopped on request"),
+    INTERRUPTED("its node ended before the job did"),
+    RESTART_PENDING("the run ended unexpectedly, and restarts as soon as the journal has recorded that"),
+    RESTARTS_EXHAUSTED("the run ended {0} times at step {1} without a result: {2}"),
+    NO_SLOTS("the run waits for workers: no worker process is running, and the status shows why"),
+    WAITS_FOR_WORKERS("the run waits for workers: {0} of the cluster's {1} slots are ready, it needs {2}"),
+
+    // Why a generation is formed
+    RUN_STARTS("the run starts"),
+    COORDINATOR_RESTARTED("the coordinator restarted"),
+    WORKER_JOINS("{0} joins"),
+    LATE_WORKER_JOINS("a worker that registered meanwhile joins"),
+    WORKER_LOST("{0} was lost: {1}"),
+    DATA_CHANGED("the training data has changed"),
+    FEED_MOVED("the training data now comes from another node"),
+    SHUTDOWN_INTERRUPTED("training resumes after an interrupted shutdown"),
+    STATE_COPIED("the new workers have received the training state"),
+    TRAINING_RESUMES("training resumes after step {0}"),
+    SAVE_RETRIED("a checkpoint that could not be written is tried again"),
+    NOT_READY("these workers were not ready in time: {0}"),
+    STEP_LATE("step {0} did not end in time"),
+    RECORDS_GONE("steps {0} to {1} were recorded in files that are gone, and are computed again"),
+    CHAPTER_BEGINS("a new chapter begins"),
+
+    // Details of a generation
+    NO_STATE("no member has state of the run"),
+    BUCKET_LOST("bucket {0} has no holder at step {1} any more"),
+    LAST_DECIDED("step {0} is the last decided"),
+    LEAF_RANGES("the largest range has {0} of {1} leaves, and there are {2:subtree root}"),
+    MACHINE_ROOTS("{0} machines exchange {1:subtree root}"),
+    RANGES_ROTATED("the ranges are rotated by {0}"),
+    BLAMED_BY_ALL("nobody has the frames of member {0}"),
+    LINK_BROKEN("after {0} rounds of repair a pair with member {1} is still broken"),
+    NOBODY_BLAMED("no single member is at fault, so the same members try again"),
+
+    // Workers of a run
+    REGISTERED("the worker registered with the run"),
+    WORKER_RESTARTED("the worker started again"),
+    SLOT_GONE("the worker's node left the cluster or was drained"),
+    SLOT_TAKEN("the worker serves run {0} now"),
+    SCALED_DOWN("the run was scaled down to fewer workers"),
+    NO_STOP_ANSWER("the worker did not answer a request to stop within {0} ms"),
+    NO_HEARTBEAT("no heartbeat for {0} s"),
+    NO_PROGRESS("no progress for {0} s while {1}"),
+    NEVER_READY("the worker was not ready after {0} s without progress, in several generations"),
+    FRAMES_MISSING("no other worker received its data for step {0}"),
+    REFUSED("the worker was refused: {0}"),
+    FINGERPRINT_DIFFERS("fingerprint item '{0}' is '{1}', the run has '{2}'"),
+    FINGERPRINT_UNKNOWN("neither folder nor journal say which fingerprint the run's steps have"),
+    PORT_BLOCKED("nothing arrives at UDP port {0} of {1} from {2}, though the control link works: let it"
+            + " through the firewall (steel.node.data-port and one port more for each worker)"),
+    MEMORY_TOO_SMALL("its machine has {0} GiB of memory, and a worker of this run needs {1} GiB, however"
+            + " many share the work: use machines with more, or a smaller model (steel plan RECIPE)"),
+    MEMORY_KILLS("the kernel killed the worker {0} times because memory ran out: run fewer workers or"
+            + " other programs on that machine, or a smaller model (steel plan RECIPE), then restart that node"),
+    SLOW("the worker needs {0} s for its share of a step and the others {1} s: steps take up to {2} times"
+            + " as long as without it"),
+    STEADY("the worker is as fast as the others again"),
+
+    // Worker processes
+    PROCESS_NOT_STARTED("the worker process cannot be started: {0}"),
+    PROCESS_EXITED("the worker process ended with code {0}"),
+    PROCESS_SIGNALLED("the worker process was ended by signal {0}"),
+    PROCESS_KILLED("the worker process was killed (signal 9)"),
+    PROCESS_OUT_OF_MEMORY("the worker process was killed by the kernel, which had no memory left"),
+    PROCESS_REPLACED("the node killed the worker process: {0}"),
+    KILLED_ON_REQUEST("the worker process was killed on request"),
+    NOT_UP("it was not up {0} s after its start"),
+    NO_RUN_ANSWER("no answer to run {0} within {1} s"),
+    LOG_TAIL("last lines of {0}: {1}"),
+    PROCESS_RESTARTS("it is started again in {0} ms"),
+    GIVEN_UP("given up after {0} starts that failed in the same way: {1}"),
+
+    // Progress of a run
+    ALL_READY("all workers are ready"),
+    NO_WORKER_LEFT("no worker is left: {0}"),
+    RECOVERED("the first step after the failure is complete"),
+    ROLLED_BACK("the run rolled back from step {0} to step {1} and has to compute {2:step} again"),
+    STEP_OVERDUE("step {0} is overdue"),
+    DATA_MISSING("data is missing from members {0}"),
+    WORKING("no new step for {0} s; the workers are {1}"),
+    REPEATING("{0} generations were formed without a new step, each for the same cause: {1}"),
+    VALIDATION_LOSS("validation loss {0}"),
+    VALIDATION_REWARD("validation reward {0}"),
+    NON_FINITE("step {0} is not finite ({1})"),
+    NON_FINITE_RETRIED("{0}: other workers compute it again"),
+    NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),
+    NON_FINITE_STOPS("{0} twice with the same result, so data or mathematics are at fault;"
+            + " train.non_finite is stop. Lower train.optimizer.lr, look at the step's samples, or set"
+            + " train.non_finite: skip"),
+    NON_FINITE_VARIES("{0} with a different result on each of {1} tries: a device computes wrongly"),
+    WEIGHTS_DIFFER("{0} and {1} have different weights of bucket {2} after step {3}: the memory of one of"
+            + " them was corrupted after step {4}"),
+
+    // What workers are doing
+    ACTIVITY_IDLE("waiting for other workers"),
+    ACTIVITY_WAITING_FOR_DATA("waiting for data"),
+    ACTIVITY_SAVING("writing a checkpoint"),
+    ACTIVITY_LOADING("loading weights"),
+    ACTIVITY_COMPUTING("computing gradients"),
+    ACTIVITY_VALIDATING("validating"),
+    ACTIVITY_UPDATING("updating weights"),
+    ACTIVITY_TRANSFERRING("transferring weights or gradients"),
+
+    // The end of a run
+    COMPLETED("the last step is done"),
+    STOP_REQUESTED("stopped as requested"),
+    SUSPENDED("the control node is shutting down; the run resumes from this step when the node starts again"),
+    RUN_FAILS("the run fails: {0}"),
+    WORKERS_CRASH("{0} workers crashed in a row at step {1}, the last one {2}: {3}"),
+    ALL_REFUSED("no worker can take part: {0}"),
+    FEED_FAILED("the training data cannot be read: {0}"),
+
+    // Chapters
+    CHAPTER("chapter {0} begins after step {1}: {2}"),
+    STEPS_RECOMPUTED("the steps since are computed again"),
+    NO_OTHER_FINGERPRINT("no worker has another fingerprint than the run"),
+    CHAPTER_POSSIBLE("--new-chapter lets the run continue with such workers, in a new chapter"),
+    CHAPTER_NOT_NEEDED("no new chapter begins while workers with the run's fingerprint are there"),
+    CHAPTER_PENDING("a new chapter begins with such workers unless one with the run's fingerprint comes within {0} s"),
+    CHAPTER_ASKED("a new chapter was asked for and no worker with the run's fingerprint has been there for {0} s"),
+    CHAPTER_BY_RECIPE(
+            "cluster.other_machines is chapter and no worker with the run's fingerprint has" + " been there for {0} s"),
+
+    // Checkpoints and files
+    CHECKPOINT_PUBLISHED("checkpoint published"),
+    SAVES_TOO_SLOW("earlier checkpoints are still being published: the disk is slower than the schedule"),
+    PART_MISSING("the report of the part that {0} writes did not arrive"),
+    SAVE_FAILED("the checkpoint of step {0} could not be written: {1}; training continues and it is tried again"),
+    LAST_SAVE_FAILED("the checkpoint of step {0} could not be written: {1}; its workers keep the state"
+            + " and it is tried again"),
+    SAVE_IN_FLIGHT("the save of step {0} is still in flight, waiting for {1}"),
+    PUBLISH_FAILED("publishing failed: {0}"),
+    PART_FAILED("member {0} could not write its buckets: {1}"),
+    LEDGER_SHORT("the ledger is durable through step {0} only"),
+    LEDGER_FAILED("the ledger could not be made durable: {0}"),
+    FILES_REFUSED("the run's files cannot be written ({0}): free space, and the pending records are written"),
+    CHECKPOINT_UNCHECKED("step {0} is next to be checked"),
+    CHECKPOINT_CHOSEN("step {0} is the newest valid checkpoint"),
+    CHECKPOINT_FORCED("forced although {0}; not bit-exact"),
+    NO_CHECKPOINT("there is no checkpoint: the run starts from step 0"),
+    NO_USABLE_CHECKPOINT("no checkpoint can be used: the run starts from step 0"),
+    CHAPTER_CHECKPOINT_LOST("the run's chapter began with the checkpoint of step {0} and has none that can be used"),
+    CANNOT_RESUME("{0}. Put the checkpoint back, or continue in a new chapter with --new-chapter"),
+    CHECKPOINT_SKIPPED("skipped step {0}: {1}"),
+
+    // The node that feeds a run
+    FEED_STAYS("{0} feeds the run"),
+    FEED_OPENING("the run waits until {0} has read its shards"),
+    FEED_AWAITS_NODES("the run waits for data nodes to join"),
+    FEED_AWAITS_SHARDS("the run waits for a data node: {0}"),
+    NO_DATA_NODE_HAS_SHARDS("no data node has the run's shards"),
+    NO_NODE_HAS_SHARDS("no node has the run's shards"),
+    ONLY_FEED_SILENT("{0} does not answer and no other node has the run's shards"),
+    FEED_SILENT("{0} does not answer"),
+    FEED_LEFT("{0} left the cluster"),
+    FEED_OUTDATED("{0} has not opened the added shards yet"),
+    FEED_BROKE("{0} no longer feeds the run: {1}"),
+    FEED_CHOSEN("training data comes from {0}"),
+    FEED_REPLACED("training data comes from {0} now, which has the same shards"),
+
+    // Preprocessing jobs
+    PREPARE_STARTS("the job splits its inputs into units"),
+    PREPARE_PLANNED("the job processes {0:input} with {1} and writes to {2}"),
+    PREPARE_PROGRESS("{0} of {1} MB, {2} documents, {3} kept, {4:data node}, {5}"),
+    TIME_LEFT("{0} left"),
+    TIME_UNKNOWN("time left not known yet"),
+    PREPARE_DONE("{0} documents, {1} kept, {2} records quarantined"),
+    NO_DATA_NODE("the job waits for a data node, and none answers: start one, or check those that the cluster had"),
+    DATA_NODES_UNAVAILABLE("no data node can take a unit now"),
+    DATA_NODES_BUSY("{0} are busy with units of other jobs"),
+    DATA_NODE_READY("the node can take units"),
+    DATA_NODE_GONE("the node does not answer, or has left the cluster"),
+    UNIT_REFUSED("the node refused it"),
+    UNIT_MOVED("unit {0} of {1} is done elsewhere, as {2}"),
+    UNIT_RETRIED("unit {0} of {1} is tried again: {2}"),
+    WORK_RESUMES("the job resumes and keeps its finished work"),
+    WORK_STOPPED("stopped on request; finished work is kept"),
+
+    // Evaluation and verification jobs
+    NO_WORKER_NODE("the job waits for a node with workers, and none answers: start one"),
+    EVAL_STARTS("the job scores {0}"),
+    EVAL_STARTS_ALL("the job scores all checkpoints of {0}"),
+    EVAL_WAITS("the job waits until other evaluations have ended, or a node can load the model"),
+    EVALUATOR_READY("a process has loaded the model"),
+    EVAL_UP_TO_DATE("all checkpoints so far are scored; the run has not ended"),
+    EVAL_ALL_DONE("all checkpoints are scored, and the run has ended: {0}"),
+    VERIFY_WAITS("the job waits until other evaluations and verifications have ended, or a node can open the run"),
+    VERIFY_IMPOSSIBLE("no machine of the cluster can verify {0}: {1}"),
+    STEPS_VERIFIED("steps {0} to {1} repeat the ledger, computed from step {2}"),
+    STEPS_DIFFER("steps {0} to {1}, computed from step {2}: {3}"),
+    STEPS_SKIPPED("steps {0} to {1} are skipped"),
+    STAGE_PROGRESS("stage {0} is job {1}, {2}"),
+
+    // Comparisons of evaluations
+    ONLY_IN_FIRST("left out, because only the first evaluation has them: {0}"),
+    ONLY_IN_SECOND("left out, because only the second evaluation has them: {0}"),
+    SAMPLES_MISSING("{0} is missing, so only the scores are compared"),
+    SAMPLES_TRUNCATED("{0} ends within a line, which is left out"),
+    QUESTIONS_DIFFER("the scores are those of {0} and {1} questions, the counts those of the {2} that both were asked"),
+
+    // The job journal and nodes that cannot join
+    JOURNAL_SILENT("the job journal ({0}) does not answer"),
+    JOURNAL_REFUSES("the job journal ({0}) takes no writes: {1}"),
+    JOURNAL_FAULT("the job journal ({0}) {1}"),
+    JOURNAL_TAKEN("the job journal ({0}) is kept by the job scheduler of {1} now. If that is another"
+            + " cluster, both act on the same jobs: give all control nodes the same steel.cluster.seed-nodes and"
+            + " start them again"),
+    NAME_TAKEN("the name {0} of the node at {1} is taken by the node at {2}: give one of them another"
+            + " name (steel cert node NAME, or steel.node.name), or stop the other one"),
+    PROTOCOL_DIFFERS("{0} speaks protocol {1}, and the cluster of {2} {3}: run the same version of steel"
+            + " on both machines (steel version)"),
+    PROTOCOL_OLDER("{0} speaks protocol {1}, and the cluster an older one, which its control node's log"
+            + " names: run the same version of steel on both machines (steel version)"),
+    PROTOCOL_UNNUMBERED("{0} speaks protocol {1}, and the cluster one from before there were numbers: run"
+            + " the same version of steel on both machines (steel version)"),
+
+    // Workers that may still hold the training state
+    AWAITS_HOLDERS("the run waits up to {0} s for {1}, which may hold the state of step {2}; after that"
+            + " the run rolls back"),
+    STEP_LOST("step {0} has no holder any more"),
+    FOREIGN_STATE("its state is from generation {0} of another history of the run");
+
+    private static final Map<String, ReasonCode> BY_KEY =
+            Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ReasonCode::key, code -> code));
+
+    private final String english;
+
+    ReasonCode(String english) {
+        this.english = english;
+    }
+
+    /** The code with this key; empty for one that a newer version has written. */
+    public static Optional<ReasonCode> find(String key) {
+        return Optional.ofNullable(BY_KEY.get(key));
+    }
+
+    /** The spelling in files and in the API, such as {@code worker_lost}. */
+    public String key() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The English sentence, with placeholders. */
+    public String english() {
+        return english;
+    }
+
+    /** A reason of this kind. An argument that is not a reason itself is taken as text. */
+    public Reason of(Object... arguments) {
+        List<Reason> all = Arrays.stream(arguments)
+                .map(one -> one instanceof Reason reason ? reason : Reason.plain(String.valueOf(one)))
+                .toList();
+        return new Reason(key(), "", all, List.of());
+    }
+}
