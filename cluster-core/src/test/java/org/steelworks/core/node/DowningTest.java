@@ -3,6 +3,7 @@ package org.steelworks.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.remote.RemoteActorRefProvider;
@@ -116,6 +118,44 @@ class DowningTest {
 
         awaitMembers(control, 1);
         workers.forEach(DowningTest::awaitLeft);
+    }
+
+    @Test
+    @Faults(34)
+    void aNodeSaysWhyAClusterWithPekkosResolverKeepsItOutside() {
+        Config older = ConfigFactory.parseString(
+                """
+                pekko.cluster {
+                  downing-provider-class = org.apache.pekko.cluster.sbr.SplitBrainResolverProvider
+                  configuration-compatibility-check.checkers {
+                    pekko-cluster = org.apache.pekko.cluster.JoinConfigCompatCheckCluster
+                    steel = ""
+                  }
+                }
+                """);
+        Config defaults = ConfigFactory.parseMap(Map.of("steel.node.dir", folder.toString()))
+                .withFallback(ConfigFactory.load());
+        ActorSystem member = ActorSystem.create(
+                "steel",
+                older.withFallback(
+                        NodeSettings.from(defaults).bootstrap().config().get()));
+        systems.add(member);
+        Cluster.get(member).join(Cluster.get(member).selfAddress());
+        awaitMembers(member, 1);
+        Config upgraded = ConfigFactory.parseMap(Map.of(
+                "steel.node.name",
+                "upgraded",
+                "steel.node.roles",
+                List.of("gpu"),
+                "steel.cluster.seed-nodes",
+                List.of("127.0.0.1:"
+                        + Cluster.get(member).selfAddress().getPort().orElseThrow())));
+
+        try (Node node = Node.start(NodeSettings.from(upgraded.withFallback(defaults)), life -> Behaviors.empty())) {
+            await().atMost(DEADLINE)
+                    .until(() -> JoinRefusals.reason(node.settings().name()).contains("run the same version of steel"));
+        }
+        awaitMembers(member, 1);
     }
 
     @Test

@@ -72,6 +72,20 @@ class SlotTableTest {
     }
 
     @Test
+    void shouldLetASpareGoRatherThanAWorkerWhoseStateIsNeeded() {
+        slots.toClaim(3, 0);
+        serves(a, 0, 0);
+        serves(b, 1, 0);
+        serves(c, 2, 0);
+        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), S)).containsExactly(b);
+
+        slots.exited(member(2), S);
+
+        assertThat(slots.surplus(2, Set.of(), 60 * S)).containsExactly(c);
+        assertThat(slots.surplus(2, Set.of(worker(0), worker(2)), 60 * S)).isEmpty();
+    }
+
+    @Test
     void shouldTakeASpareForASlotWhoseProcessStaysAway() {
         slots.toClaim(1, 0);
         serves(a, 0, S);
