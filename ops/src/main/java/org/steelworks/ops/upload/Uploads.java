@@ -44,6 +44,9 @@ public record Uploads(UploadStore store, UploadUsers users, UploadCopies copies)
                     LOG.info("Upload {}/{} expired and was removed", upload.space(), upload.id());
                 }
             }
+        } catch (UploadRefused e) {
+            // the status reports a scheduler that does not answer
+            LOG.debug("The check for expired uploads is postponed", e);
         } catch (IOException | RuntimeException e) {
             LOG.warn("The check for expired uploads failed and will be repeated: {}", e.toString());
         }
