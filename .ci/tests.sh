@@ -149,6 +149,7 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
     [ "$mode" != all ] || ensure_venv
     if [ "$mode" = long ]; then
         ensure_program nft nftables "address translation"
+        ensure_program sbatch slurm-wlm "the sbatch script"
     fi
     # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"

@@ -120,6 +120,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.Opening.class,
                 WorkerProtocol.Reattach.class,
                 SlotProtocol.ExpelIfSilent.class,
-                Reason.class);
+                Reason.class,
+                SlotProtocol.Leaving.class);
     }
 }

@@ -44,6 +44,9 @@ public final class SlotProtocol {
     /** The slot serves another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}
 
+    /** The slot is being drained; repeated until the run releases it, which it does once that costs no decided step. */
+    public record Leaving(ActorRef<ToSlot> slot) implements FromSlot {}
+
     /** What the process says. */
     public record Heard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) implements FromSlot {}
 

@@ -66,6 +66,7 @@ public enum ReasonCode {
     REGISTERED("the worker registered with the run"),
     WORKER_RESTARTED("the worker started again"),
     SLOT_GONE("the worker's node left the cluster or was drained"),
+    DRAIN_SAVE("the run saves a checkpoint before its workers drain"),
     SLOT_TAKEN("the worker serves run {0} now"),
     SCALED_DOWN("the run was scaled down to fewer workers"),
     NO_STOP_ANSWER("the worker did not answer a request to stop within {0} ms"),

@@ -295,6 +295,15 @@ final class RunLife implements CoordinatorPort {
             }
         } else if (message instanceof SlotProtocol.Busy busy) {
             onBusy(busy);
+        } else if (message instanceof SlotProtocol.Leaving leaving) {
+            Member member = slots.memberOf(leaving.slot());
+            if (member != null && machine.isRegistered(member)) {
+                machine.onLeaving(member, nowNs());
+            } else {
+                leaving.slot()
+                        .tell(new SlotProtocol.Release(
+                                run, ReasonCode.SLOT_GONE.of().english()));
+            }
         } else if (message instanceof SlotProtocol.Exited exited) {
             slots.exited(exited.member(), nowNs());
             if (exited.crashed()) {

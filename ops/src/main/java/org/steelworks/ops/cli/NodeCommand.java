@@ -275,7 +275,11 @@ final class NodeCommand implements Callable<Integer> {
             out.println("Node    " + settings.described());
             out.flush();
             awaitCluster(node, settings, end);
-            return ended(end);
+            int exitCode = ended(end);
+            if (node.drain() && !SteelMain.quiet(spec)) {
+                spec.commandLine().getErr().println("The workers have left their runs.");
+            }
+            return exitCode;
         }
     }
 

@@ -93,6 +93,15 @@ final class SlotClaim {
         }
     }
 
+    /** Asks the run to release the slot. Returns false if no coordinator can answer. */
+    boolean askToLeave() {
+        if (coordinator == null || orphan) {
+            return false;
+        }
+        coordinator.tell(new SlotProtocol.Leaving(slot));
+        return true;
+    }
+
     void exited(long incarnation, Reason why, boolean crashed) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), why, crashed));

@@ -53,6 +53,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** A live process sends several messages a second. */
     private static final Duration SIGN_OF_LIFE_WITHIN = Duration.ofSeconds(2);
 
+    private static final Duration DRAIN_AGAIN = Duration.ofMillis(250);
     private static final Duration REATTACH_AGAIN = Duration.ofMillis(250);
     private static final String SILENT_TIMER = "silent";
     private static final String REATTACH_TIMER = "reattach";
@@ -83,6 +84,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private record NotUp(long incarnation) implements Command {}
 
     private record ReattachAgain() implements Command {}
+
+    private record DrainAgain() implements Command {}
 
     private record EnterAgain() implements Command {}
 
@@ -217,6 +220,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(Kill.class, this::onKill)
                 .onMessage(Restart.class, this::onRestart)
                 .onMessage(Drain.class, this::onDrain)
+                .onMessage(DrainAgain.class, again -> continueDraining())
                 .onSignal(PostStop.class, stop -> keepProcess())
                 .onSignal(PreRestart.class, restart -> endProcess())
                 .build();
@@ -393,16 +397,28 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
         drained = drain.drained();
         if (drained) {
-            deregister();
-            if (claim.run() != null) {
-                String why = "node " + worker.node() + " is drained";
-                // the run must not wait for state that the process gives up
-                claim.exited(incarnation, ReasonCode.SLOT_GONE.of(), false);
-                leave(why);
-            }
-        } else if (!givenUp) {
+            return continueDraining();
+        }
+        if (!givenUp) {
             register();
         }
+        changed();
+        return this;
+    }
+
+    /** The slot stays listed until its run has released it, because the run would take it for lost. */
+    private Behavior<Command> continueDraining() {
+        if (!drained) {
+            return this;
+        }
+        if (claim.askToLeave()) {
+            timers.startSingleTimer(new DrainAgain(), DRAIN_AGAIN);
+            return this;
+        }
+        if (claim.run() != null) {
+            leave("node " + worker.node() + " is drained");
+        }
+        deregister();
         changed();
         return this;
     }
@@ -704,9 +720,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void changed() {
         if (up != null) {
-            state = drained
-                    ? SlotStatus.State.DRAINED
-                    : claim.run() == null ? SlotStatus.State.IDLE : SlotStatus.State.IN_RUN;
+            state = claim.run() != null
+                    ? SlotStatus.State.IN_RUN
+                    : drained ? SlotStatus.State.DRAINED : SlotStatus.State.IDLE;
         }
         reports.changed(new SlotStatus(
                 worker,

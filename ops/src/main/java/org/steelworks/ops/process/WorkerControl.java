@@ -38,6 +38,9 @@ public final class WorkerControl {
      */
     public record Drain(String node, boolean drained, ActorRef<Answer> replyTo) implements Wish {}
 
+    /** Drain a node that is about to stop, for this start only. The answer is done once no worker is in a run. */
+    public record Leave(ActorRef<Answer> replyTo) implements Wish {}
+
     /**
      * What became of a wish.
      *
@@ -66,16 +69,22 @@ public final class WorkerControl {
             return CompletableFuture.completedFuture(
                     new Answer(false, "'" + worker + "' names no worker: they look like node-1/w0"));
         }
-        return ask(system, node, replyTo -> new Restart(worker, replyTo));
+        return ask(system, node, replyTo -> new Restart(worker, replyTo), false);
     }
 
     /** Drains a node, or has its workers serve again. Fails only where it does not answer in time. */
     public static CompletionStage<Answer> drain(ActorSystem<?> system, String node, boolean drained) {
-        return ask(system, node, replyTo -> new Drain(node, drained, replyTo));
+        return ask(system, node, replyTo -> new Drain(node, drained, replyTo), false);
     }
 
+    /** Sends {@link Leave}. It is also done if the node has no workers. */
+    public static CompletionStage<Answer> leave(ActorSystem<?> system, String node) {
+        return ask(system, node, Leave::new, true);
+    }
+
+    /** @param doneIfAbsent the outcome if the node has no supervisor of workers */
     private static CompletionStage<Answer> ask(
-            ActorSystem<?> system, String node, Function<ActorRef<Answer>, Wish> wish) {
+            ActorSystem<?> system, String node, Function<ActorRef<Answer>, Wish> wish, boolean doneIfAbsent) {
         ServiceKey<Wish> key = key(node);
         return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
                         system.receptionist(), replyTo -> Receptionist.find(key, replyTo), PATIENCE, system.scheduler())
@@ -83,7 +92,7 @@ public final class WorkerControl {
                         .findAny()
                         .map(workers -> AskPattern.ask(workers, wish::apply, PATIENCE, system.scheduler()))
                         .orElseGet(() -> CompletableFuture.completedFuture(new Answer(
-                                false,
+                                doneIfAbsent,
                                 "no node " + node + " with workers is in the cluster now; steel status lists them"))));
     }
 }

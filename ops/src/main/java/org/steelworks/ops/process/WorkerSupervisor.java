@@ -35,9 +35,6 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     /** Workers end within 1 s of their node; those that do not in this time are killed. */
     private static final Duration OLD_END_WITHIN = Duration.ofSeconds(3);
 
-    /** Between two workers that leave their runs, so that what one of them alone holds is copied to others first. */
-    private static final Duration DRAIN_PAUSE = Duration.ofSeconds(5);
-
     /** Messages. */
     public sealed interface Command {}
 
@@ -54,8 +51,6 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private record KillOld() implements Command {}
 
     private record Wished(WorkerControl.Wish wish) implements Command {}
-
-    private record LetGo(int slot) implements Command {}
 
     private final WorkerSettings settings;
     private final WorkerStreams streams;
@@ -136,7 +131,6 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
                 .onMessage(Changed.class, this::onChanged)
                 .onMessage(KillWorker.class, this::onKillWorker)
                 .onMessage(Wished.class, this::onWished)
-                .onMessage(LetGo.class, this::onLetGo)
                 .onMessage(GetSlots.class, this::onGetSlots)
                 .build();
     }
@@ -216,6 +210,12 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             restart.replyTo().tell(restart(restart.worker()));
         } else if (wished.wish() instanceof WorkerControl.Drain drain) {
             drain.replyTo().tell(drain(drain.drained()));
+        } else if (wished.wish() instanceof WorkerControl.Leave leave) {
+            setDrained(true);
+            boolean left =
+                    statuses.values().stream().allMatch(status -> status.run().isEmpty());
+            leave.replyTo()
+                    .tell(new WorkerControl.Answer(left, left ? "no worker is in a run" : "workers are still in runs"));
         }
         return this;
     }
@@ -242,28 +242,17 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             getContext().getLog().error("{} cannot note that it is drained or not", node, e);
             return new WorkerControl.Answer(false, node + " cannot write to its folder: " + e.getMessage());
         }
-        if (wanted && !drained) {
-            int turn = 0;
-            for (int slot : slots.keySet().stream().sorted().toList()) {
-                timers.startSingleTimer(new LetGo(slot), DRAIN_PAUSE.multipliedBy(turn++));
-            }
-        } else if (!wanted) {
-            slots.forEach((slot, worker) -> {
-                timers.cancel(new LetGo(slot));
-                worker.tell(new WorkerActor.Drain(false));
-            });
-        }
-        drained = wanted;
+        setDrained(wanted);
         return new WorkerControl.Answer(
                 true,
                 wanted
-                        ? "the workers of " + node + " leave their runs one after another and serve none"
+                        ? "the workers of " + node + " leave their runs and serve none"
                         : "the workers of " + node + " serve runs");
     }
 
-    private Behavior<Command> onLetGo(LetGo next) {
-        slots.get(next.slot()).tell(new WorkerActor.Drain(true));
-        return this;
+    private void setDrained(boolean wanted) {
+        drained = wanted;
+        slots.values().forEach(worker -> worker.tell(new WorkerActor.Drain(wanted)));
     }
 
     private Behavior<Command> onGetSlots(GetSlots get) {

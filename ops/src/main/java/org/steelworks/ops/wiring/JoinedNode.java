@@ -5,6 +5,10 @@ import com.typesafe.config.ConfigFactory;
 import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -22,6 +26,7 @@ import org.steelworks.data.prepare.UnitHost;
 import org.steelworks.ops.evaluation.EvalHost;
 import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.process.KeptWorkers;
+import org.steelworks.ops.process.WorkerControl;
 import org.steelworks.ops.process.WorkerSettings;
 import org.steelworks.ops.process.WorkerStreams;
 import org.steelworks.ops.process.WorkerSupervisor;
@@ -33,6 +38,9 @@ import org.steelworks.ops.status.BoardPost;
 public final class JoinedNode implements AutoCloseable {
     /** What waits for disks besides the streams of units. */
     private static final int OTHER_BLOCKING_THREADS = 16;
+
+    private static final long DRAIN_POLL_MS = 100;
+    private static final long DRAIN_ANSWER_S = 30;
 
     private final Node node;
     private final NodeFeed feed;
@@ -171,6 +179,35 @@ public final class JoinedNode implements AutoCloseable {
     /** Why the cluster did not let it in when it last asked; empty where it did, or was not there. */
     public String refusal() {
         return refusal(node.settings());
+    }
+
+    /**
+     * Waits until the runs have released this node's workers, which may take as long as a checkpoint.
+     *
+     * @return false if that was given up because the node is outside its cluster or does not answer
+     */
+    public boolean drain() throws InterruptedException {
+        while (isMember() && reachesControl()) {
+            try {
+                if (WorkerControl.leave(node.system(), node.settings().name())
+                        .toCompletableFuture()
+                        .get(DRAIN_ANSWER_S, TimeUnit.SECONDS)
+                        .done()) {
+                    return true;
+                }
+            } catch (ExecutionException | TimeoutException e) {
+                return false;
+            }
+            TimeUnit.MILLISECONDS.sleep(DRAIN_POLL_MS);
+        }
+        return false;
+    }
+
+    private boolean reachesControl() {
+        var cluster = Cluster.get(node.system()).state();
+        return StreamSupport.stream(cluster.getMembers().spliterator(), false)
+                .anyMatch(member ->
+                        member.hasRole("control") && !cluster.getUnreachable().contains(member));
     }
 
     /** Leaves the cluster and waits for the end. */

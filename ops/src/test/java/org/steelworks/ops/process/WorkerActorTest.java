@@ -320,7 +320,12 @@ class WorkerActorTest {
         assertThat(answer(WorkerControl.drain(kit.system(), "node-1", true)).done())
                 .isTrue();
 
+        SlotProtocol.Leaving leaving = coordinator.expectMessageClass(SlotProtocol.Leaving.class, DEADLINE);
+        assertThat(answer(WorkerControl.leave(kit.system(), "node-1")).done()).isFalse();
+        assertThat(listed()).hasSize(1);
+        leaving.slot().tell(new SlotProtocol.Release(new RunId("run-1"), "drained"));
         awaitState(SlotStatus.State.DRAINED);
+        assertThat(answer(WorkerControl.leave(kit.system(), "node-1")).done()).isTrue();
         process.fishForMessage(
                 DEADLINE,
                 message -> message instanceof WorkerProtocol.Leave

@@ -1,6 +1,7 @@
 package org.steelworks.core.run.machine;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -100,6 +101,9 @@ public final class CoordinatorMachine {
     private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
 
     private final Set<Member> residents = new HashSet<>();
+    /** Workers that are being drained and wait for a checkpoint. */
+    private final Set<Member> leaving = new TreeSet<>();
+
     private final MissingHolders missing = new MissingHolders();
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
@@ -436,6 +440,46 @@ public final class CoordinatorMachine {
             }
             change(ReasonCode.WORKER_LOST.of(member.worker(), why), nowNs);
         }
+    }
+
+    /** A registered worker is being drained. It is released at once if others hold all state, otherwise after a checkpoint. */
+    public void onLeaving(Member member, long nowNs) {
+        leaving.add(member);
+        if (isEnding()) {
+            return;
+        }
+        if (plan == null || phase == Phase.WAITING || phase == Phase.FINDING_BASE || othersHoldAll()) {
+            leaving.remove(member);
+            port.release(member, ReasonCode.SLOT_GONE.of().english());
+            lost(member, ReasonCode.SLOT_GONE.of(), nowNs);
+        } else {
+            endWith(ReasonCode.DRAIN_SAVE.of(), nowNs);
+        }
+    }
+
+    /** Whether every bucket has a holder that stays. Unknown, and so false, while the next generation is being journalled. */
+    private boolean othersHoldAll() {
+        Generation generation = plan.generation();
+        return generation.number() == number
+                && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
+                        .mapToObj(generation.members()::get)
+                        .anyMatch(holder -> registered.contains(holder)
+                                && !leaving.contains(holder)
+                                && !settling.contains(holder)));
+    }
+
+    /** The checkpoint that drained workers waited for is there: the run continues without them. */
+    private void resumeAfterDrain(long step) {
+        ending = Reason.NONE;
+        for (Member member : leaving) {
+            if (registered.remove(member)) {
+                liveness.remove(member);
+                port.event(notice(Type.LOST, member, ReasonCode.SLOT_GONE.of()));
+                port.release(member, ReasonCode.SLOT_GONE.of().english());
+            }
+        }
+        leaving.clear();
+        change(ReasonCode.TRAINING_RESUMES.of(step), Math.max(tickedNs, phaseStartNs));
     }
 
     // ---- ending before the last step
@@ -986,6 +1030,10 @@ public final class CoordinatorMachine {
     private void end(long step, boolean completed) {
         if (!completed && !failure.isEmpty()) {
             fail(failure);
+            return;
+        }
+        if (!completed && ending.is(ReasonCode.DRAIN_SAVE)) {
+            resumeAfterDrain(step);
             return;
         }
         phase = Phase.ENDED;

@@ -714,6 +714,24 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    void shouldReleaseADrainedWorkerAtOnceButSaveBeforeTheLastHolderLeaves() {
+        run(member(0, 1), member(1, 1));
+        machine.onRecorded(6, nowNs);
+
+        machine.onLeaving(members.remove(1), nowNs);
+        assertThat(effects.said).contains("release 1");
+        machine.onLeaving(members.get(0), nowNs);
+        stopAt(7, 1);
+        enterLast(7, 2);
+        assertThat(effects.journalled.snapshotBase()).isTrue();
+        assertThat(effects.said).doesNotContain("release 0");
+
+        machine.onPublished(7, nowNs);
+        assertThat(effects.said).contains("release 0").doesNotContain("ended at 7");
+        assertThat(machine.phase()).isEqualTo(Phase.WAITING);
+    }
+
+    @Test
     void shouldNotHaveAJoinerCopyStateThatIsOnlySaved() {
         run(member(0, 1), member(1, 1));
 

@@ -1,0 +1,90 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.steelworks.ops.lab.Lab;
+
+/** A private Slurm with one node, on a machine of a lab. It ends with the lab. Partition {@code urgent} preempts the default. */
+final class SlurmCluster {
+    private static final String CONFIGURATION =
+            """
+            ClusterName=test
+            SlurmctldHost=HOST(127.0.0.1)
+            SlurmUser=root
+            AuthInfo=socket=DIR/munge.socket
+            StateSaveLocation=DIR/state
+            SlurmdSpoolDir=DIR/spool
+            SlurmctldPidFile=DIR/slurmctld.pid
+            SlurmdPidFile=DIR/slurmd.pid
+            ProctrackType=proctrack/linuxproc
+            TaskPlugin=task/none
+            MpiDefault=none
+            MailProg=/bin/true
+            SelectType=select/cons_tres
+            SelectTypeParameters=CR_CPU
+            SlurmdParameters=config_overrides
+            PreemptType=preempt/partition_prio
+            PreemptMode=CANCEL
+            NodeName=n1 NodeHostname=HOST NodeAddr=127.0.0.1 CPUs=8
+            PartitionName=normal Nodes=ALL Default=YES PriorityTier=1 GraceTime=60
+            PartitionName=urgent Nodes=ALL PriorityTier=2
+            """;
+
+    private static final String DAEMONS =
+            """
+            set -e
+            PATH=$PATH:/usr/sbin
+            mkdir state spool
+            sed -i "s/HOST/$(hostname -s)/; s|DIR|$PWD|" slurm.conf
+            (umask 077 && head -c 128 /dev/urandom >munge.key)
+            munged --force --socket="$PWD/munge.socket" --key-file="$PWD/munge.key" --pid-file="$PWD/munged.pid" \
+                --seed-file="$PWD/munged.seed" --log-file="$PWD/munged.log"
+            slurmctld -D >slurmctld.log 2>&1 &
+            slurmd -D -N n1 >slurmd.log 2>&1 &
+            """;
+
+    private final Lab lab;
+    private final int machine;
+    /** Enters the machine's network only: slurmd needs the cgroup mounts, which {@link Lab#on} hides. */
+    private final String network;
+
+    SlurmCluster(Lab lab, int machine) throws Exception {
+        this.lab = lab;
+        this.machine = machine;
+        this.network = "--net=/run/netns/" + output(lab.on(machine, new ProcessBuilder("ip", "netns", "identify")));
+        Files.writeString(folder().resolve("slurm.conf"), CONFIGURATION);
+        run("sh", "-c", DAEMONS);
+        await("Slurm's node is idle")
+                .atMost(LabRun.DEADLINE)
+                .pollInterval(Duration.ofSeconds(1))
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(run("sinfo", "-h", "-o", "%t")).isEqualTo("idle"));
+    }
+
+    /** Where commands run, and jobs write. */
+    Path folder() {
+        return lab.folder(machine);
+    }
+
+    /** Runs a command that must succeed, and returns its output. */
+    String run(Object... words) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder("nsenter", network).directory(folder().toFile());
+        Stream.of(words).map(String::valueOf).forEach(builder.command()::add);
+        builder.environment().put("SLURM_CONF", folder().resolve("slurm.conf").toString());
+        return output(builder);
+    }
+
+    private static String output(ProcessBuilder builder) throws IOException, InterruptedException {
+        Process process = builder.redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(builder.command() + ": " + output).isZero();
+        return output.strip();
+    }
+}

@@ -1,0 +1,138 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.drill.DrillRun;
+import org.steelworks.ops.lab.Lab;
+
+/** All workers of a run come from Slurm jobs of the kit's script, which end in every way. The run has no regular checkpoints. */
+@Tag("long")
+@Timeout(1500)
+class SlurmSystemTest {
+    private static final Path SCRIPT = Path.of(System.getProperty("steel.home"), "ops/kit/steel-workers.sbatch");
+
+    @TempDir
+    private Path dir;
+
+    private Lab lab;
+    private SlurmCluster slurm;
+
+    @Test
+    void shouldLoseNoStepWhenJobsAreCancelledTimeOutOrArePreempted() throws Exception {
+        try (Lab network = new Lab(dir.resolve("machines"))) {
+            lab = network;
+            Path control = lab.folder(lab.add());
+            slurm = new SlurmCluster(lab, lab.add());
+            startControlNode();
+            Path recipe = DrillRun.write(control.resolve("drill"), LabRun.WIDTH);
+            Files.writeString(
+                    recipe, Files.readString(recipe).replaceFirst("every_steps: \\d+", "every_steps: 1000000"));
+            TrainedRun trained = new TrainedRun(control.resolve("run"));
+            WatchedRun run = new WatchedRun(List.of(trained));
+
+            String first = allocate();
+            String second = allocate();
+            steel("submit", recipe, "--dir", trained.dir());
+            run.calmWith(2);
+            slurm.run("scancel", first);
+            awaitDrained(first);
+            run.calmWith(1);
+            assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("before its workers drain");
+
+            // the signal comes 300 s before the limit
+            slurm.run("scontrol", "update", "JobId=" + second, "TimeLimit=5");
+            awaitDrained(second);
+
+            String third = allocate();
+            resumes(run, trained);
+            slurm.run("sbatch", "--partition=urgent", "--cpus-per-task=8", "--wrap", "true");
+            awaitDrained(third);
+
+            String fourth = allocate();
+            resumes(run, trained);
+            slurm.run("scancel", fourth);
+            awaitDrained(fourth);
+
+            steel("stop", "pretrain-0001");
+            run.until("it ends", trained::stopped);
+            assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("\"type\":\"rollback\"");
+            // the last checkpoint is the one of the last drain
+            int steps = (int) trained.steps();
+            trained.assertSameAs(TrainedRun.calm(recipe, dir.resolve("calm"), steps), steps);
+        }
+    }
+
+    private static void resumes(WatchedRun run, TrainedRun trained) throws Exception {
+        long before = trained.steps();
+        run.until("it trains again", () -> run.step() > before);
+        run.calmWith(1);
+    }
+
+    /** Starts a control node without workers, and gives Slurm's machine an invitation and the command. */
+    private void startControlNode() throws Exception {
+        Path certificates = lab.folder(1).resolve("steel-certs");
+        succeeds(CliRun.of("cert", "init", "--host", lab.address(1), "--dir", certificates));
+        succeeds(CliRun.of(
+                "cert",
+                "invite",
+                "--uses",
+                4,
+                "--dir",
+                certificates,
+                "--out",
+                slurm.folder().resolve("invite")));
+        Path log = dir.resolve("control.log");
+        onControl("node", "--join", "steel-certs/node-1.join", "--workers", 0)
+                .redirectOutput(log.toFile())
+                .start();
+        String command = SteelProcess.builder(LabRun.SMALL, List.of()).command().stream()
+                .map(word -> "'" + word + "'")
+                .collect(Collectors.joining(" "));
+        Path steel = Files.writeString(slurm.folder().resolve("steel"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
+        assertThat(steel.toFile().setExecutable(true)).isTrue();
+        await("it serves").atMost(LabRun.DEADLINE).until(() -> Files.readString(log)
+                .contains("Token"));
+    }
+
+    private static void succeeds(CliRun command) {
+        assertThat(command.exitCode()).as(command.err()).isZero();
+    }
+
+    private String allocate() throws Exception {
+        return slurm.run("env", "STEEL=./steel", "sbatch", "--parsable", "--time=60", SCRIPT, "invite", "--workers", 1);
+    }
+
+    private void awaitDrained(String job) throws Exception {
+        await("job " + job + " ends")
+                .atMost(LabRun.DEADLINE)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> slurm.run("squeue", "-h", "-j", job).isEmpty());
+        assertThat(slurm.folder().resolve("slurm-" + job + ".out"))
+                .content()
+                .contains("The workers have left their runs");
+    }
+
+    private void steel(Object... arguments) throws Exception {
+        Path output = dir.resolve("output");
+        int exitCode =
+                onControl(arguments).redirectOutput(output.toFile()).start().waitFor();
+        assertThat(exitCode).as(Files.readString(output)).isZero();
+    }
+
+    private ProcessBuilder onControl(Object... arguments) {
+        ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL, List.of(arguments));
+        steel.environment()
+                .put("XDG_CONFIG_HOME", lab.folder(1).resolve("config").toString());
+        return lab.on(1, steel).redirectErrorStream(true);
+    }
+}
