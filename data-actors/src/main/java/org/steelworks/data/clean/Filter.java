@@ -17,4 +17,9 @@ public non-sealed interface Filter extends Operator {
     default Verdict look(String text) {
         return judge(text);
     }
+
+    /** The length of the longest document that this filter can keep, in characters. */
+    default int longestDocument() {
+        return Integer.MAX_VALUE;
+    }
 }

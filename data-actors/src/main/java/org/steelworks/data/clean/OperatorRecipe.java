@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.steelworks.data.clean.filter.TextLengthFilter;
 import org.steelworks.data.document.Document;
 
 /**
@@ -43,9 +42,9 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
 
     /** The longest document that every filter of text length lets through, in characters. */
     public int longestDocument() {
-        return (int) operators.stream()
-                .filter(TextLengthFilter.class::isInstance)
-                .mapToDouble(filter -> ((TextLengthFilter) filter).range().max())
+        return operators.stream()
+                .filter(Filter.class::isInstance)
+                .mapToInt(filter -> ((Filter) filter).longestDocument())
                 .min()
                 .orElse(Integer.MAX_VALUE);
     }

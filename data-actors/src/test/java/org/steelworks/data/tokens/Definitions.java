@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 import org.steelworks.data.Goldens;
 import org.steelworks.data.bpe.WordSplit;
-import org.steelworks.data.corpus.QuickstartCorpus;
 
 /** Definitions of tokenizers for tests, in the form of {@code tokenizer.json}. */
 public final class Definitions {
@@ -60,14 +59,14 @@ public final class Definitions {
 
     /** The tokenizer of the quickstart. */
     public static ObjectNode quickstart() throws IOException {
-        try (InputStream in = QuickstartCorpus.class.getResourceAsStream("/quickstart/tokenizer/tokenizer.json")) {
+        try (InputStream in = Definitions.class.getResourceAsStream("/quickstart/tokenizer/tokenizer.json")) {
             return (ObjectNode) Goldens.JSON.readTree(in);
         }
     }
 
     /** The tokenizer that one cleaning operator counts with. */
     public static ObjectNode pythia() throws IOException {
-        try (InputStream in = QuickstartCorpus.class.getResourceAsStream("/tokenizers/pythia/tokenizer.json.gz")) {
+        try (InputStream in = Definitions.class.getResourceAsStream("/tokenizers/pythia/tokenizer.json.gz")) {
             return (ObjectNode) Goldens.JSON.readTree(new GZIPInputStream(in));
         }
     }

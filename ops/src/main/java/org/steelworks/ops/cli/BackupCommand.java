@@ -36,7 +36,7 @@ final class BackupCommand implements Callable<Integer> {
         if (!Files.isDirectory(node)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no folder " + node);
         }
-        try (ProgressLine progress = SteelMain.progress(spec, "saving")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
             NodeBackup.write(node, out.toAbsolutePath(), (done, all) -> progress.show(done, all, megabytes(done)));
         }
         spec.commandLine().getErr().println(out + ": " + megabytes(Files.size(out)) + " of " + node);

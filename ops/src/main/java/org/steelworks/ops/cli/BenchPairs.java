@@ -118,7 +118,7 @@ final class BenchPairs {
     }
 
     void progress(String line) {
-        if (!SteelMain.quiet(spec)) {
+        if (!Invocation.of(spec).quiet()) {
             spec.commandLine().getErr().println(line);
             spec.commandLine().getErr().flush();
         }

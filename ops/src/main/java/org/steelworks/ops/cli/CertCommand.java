@@ -304,7 +304,7 @@ final class CertCommand implements Runnable {
                     Path out,
             @Mixin Folder folder)
             throws IOException {
-        UpCommand.check("--uses", uses, 1, MOST_USES);
+        CommandFailure.checkRange("--uses", uses, 1, MOST_USES);
         requireWorkerRoles(roles);
         if (expires.seconds() == 0) {
             throw new CommandFailure(CommandFailure.USAGE, "--expires is " + expires + ": give a time such as 12h");
@@ -386,7 +386,7 @@ final class CertCommand implements Runnable {
     }
 
     private void say(String text) {
-        if (!SteelMain.quiet(spec)) {
+        if (!Invocation.of(spec).quiet()) {
             spec.commandLine().getErr().println(text);
             spec.commandLine().getErr().flush();
         }
@@ -406,7 +406,7 @@ final class CertCommand implements Runnable {
         PrintWriter out = spec.commandLine().getOut();
         out.println(file);
         out.flush();
-        if (!SteelMain.quiet(spec)) {
+        if (!Invocation.of(spec).quiet()) {
             PrintWriter err = spec.commandLine().getErr();
             err.println("On " + bundle.host() + ": steel node --join " + (here ? file : file.getFileName())
                     + "   (whoever has the file can join in its name: copy it as you copy keys)");

@@ -72,7 +72,7 @@ final class ChatCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Conversation conversation = new Conversation(system);
         try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen());
-                ChatInput input = ChatInput.of(SteelMain.streams(spec), interrupted)) {
+                ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             loaded.notes().forEach(err()::println);
             TextGenerator generator = new TextGenerator(loaded);
             TextGenerator.Settings settings =

@@ -32,4 +32,11 @@ public final class CommandFailure extends RuntimeException {
     public int exitCode() {
         return exitCode;
     }
+
+    /** Fails with a usage error unless the option's value is within the range. */
+    static void checkRange(String option, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new CommandFailure(USAGE, option + " is " + value + ": give one from " + min + " to " + max);
+        }
+    }
 }

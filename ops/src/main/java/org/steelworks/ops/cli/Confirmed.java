@@ -27,7 +27,7 @@ final class Confirmed {
      */
     void require(String name, String what) throws IOException {
         String given = yes;
-        Streams streams = SteelMain.streams(spec);
+        Streams streams = Invocation.of(spec).streams();
         if (given == null && streams.terminal()) {
             streams.err().print(what + ". Type " + name + " to go on: ");
             streams.err().flush();

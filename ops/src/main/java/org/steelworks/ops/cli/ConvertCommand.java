@@ -94,7 +94,7 @@ final class ConvertCommand implements Callable<Integer> {
         }
         PrepareSpec wanted =
                 PrepareSpec.of(inputSets(SetNames.raw(format)), out, threads).withRules(rules);
-        try (LocalPrepare local = SteelMain.cleaning(spec)) {
+        try (LocalPrepare local = Invocation.of(spec).cleaning()) {
             int outcome = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, wanted, "converting"), out, json);
             // the original's rules may leave out all there is
             return compat ? 0 : outcome;

@@ -299,7 +299,7 @@ final class DataCommand implements Runnable {
 
     private JsonNode change(ClusterOptions cluster, String id, String what, ObjectNode body)
             throws IOException, InterruptedException {
-        try (StatusLine status = SteelMain.status(spec)) {
+        try (StatusLine status = Invocation.of(spec).status()) {
             return new ChangeFollower(
                             cluster.client(), status, spec.commandLine().getErr())
                     .change(id, what, body);

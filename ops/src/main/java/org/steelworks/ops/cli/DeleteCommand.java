@@ -35,7 +35,7 @@ final class DeleteCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ApiClient client = cluster.client();
-        Streams streams = SteelMain.streams(spec);
+        Streams streams = Invocation.of(spec).streams();
         JsonNode job = client.job(id);
         if (!yes && streams.terminal() && !confirmed(job, streams)) {
             streams.err().println("Job " + id + " stays");

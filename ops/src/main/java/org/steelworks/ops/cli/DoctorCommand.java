@@ -85,7 +85,7 @@ final class DoctorCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, "--bind goes with --join BUNDLE");
         }
         if (workers != null) {
-            UpCommand.check("--workers", workers, 0, 1022);
+            CommandFailure.checkRange("--workers", workers, 0, 1022);
         }
         Optional<Invitation> invitation = bundle == null ? Optional.empty() : Invitation.read(bundle);
         List<Finding> findings;

@@ -84,7 +84,7 @@ final class DownloadCommand implements Callable<Integer> {
             archive.notes().forEach(err()::println);
             String total = Hub.size(archive.size());
             int files;
-            try (ProgressLine line = SteelMain.progress(spec, "downloading")) {
+            try (ProgressLine line = Invocation.of(spec).progress("downloading")) {
                 files = folder.unpack(
                         archive,
                         () -> line.show(
@@ -100,7 +100,7 @@ final class DownloadCommand implements Callable<Integer> {
         if (!ENDED.contains(state(job))) {
             err().println("Waiting for job " + id + " to end.");
         }
-        try (ProgressLine line = SteelMain.progress(spec, "waiting")) {
+        try (ProgressLine line = Invocation.of(spec).progress("waiting")) {
             while (!ENDED.contains(state(job))) {
                 line.show(
                         job.path("step").asLong(), Math.max(1, job.path("steps").asLong()), state(job));

@@ -21,10 +21,10 @@ final class DownloadProgress implements HubProgress, AutoCloseable {
     @Override
     public void bytes(HubName model, long done, long total) {
         if (line == null || total != lineTotal) {
-            if (total >= ANNOUNCED_BYTES && !SteelMain.quiet(command)) {
+            if (total >= ANNOUNCED_BYTES && !Invocation.of(command).quiet()) {
                 note("Downloading " + Hub.size(total) + " of " + model);
             }
-            line = SteelMain.progress(command, "downloading");
+            line = Invocation.of(command).progress("downloading");
             lineTotal = total;
         }
         line.show(done, total, Hub.size(done) + " of " + Hub.size(total));

@@ -156,7 +156,7 @@ final class EvalCommand implements Callable<Integer> {
     /** @param heading of the scores; empty for none */
     private void evaluate(EvalSpec wanted, String heading) throws IOException {
         ScoreReport report;
-        try (ProgressLine progress = SteelMain.progress(spec, "evaluating")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("evaluating")) {
             report = EvalRun.run(
                     wanted, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
         }

@@ -128,7 +128,7 @@ final class GenerateCommand implements Callable<Integer> {
     private void continueText(TextGenerator generator, TextGenerator.Settings settings, ModelSpec architecture)
             throws IOException {
         String text = prompt.text.equals("-")
-                ? new String(SteelMain.streams(spec).in().readAllBytes(), StandardCharsets.UTF_8)
+                ? new String(Invocation.of(spec).streams().in().readAllBytes(), StandardCharsets.UTF_8)
                 : prompt.text;
         PrintWriter out = spec.commandLine().getOut();
         Consumer<String> pieces = json

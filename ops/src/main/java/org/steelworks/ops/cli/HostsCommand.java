@@ -134,7 +134,7 @@ final class HostsCommand implements Runnable {
                             description = "How long each node may take to join (default: 300).")
                     int seconds)
             throws IOException {
-        UpCommand.check("--wait", seconds, 1, Integer.MAX_VALUE);
+        CommandFailure.checkRange("--wait", seconds, 1, Integer.MAX_VALUE);
         if (!Files.isRegularFile(archive)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + archive);
         }

@@ -42,10 +42,10 @@ final class InvitationOptions {
             CertCommand.requireHost(host);
         }
         if (port != null) {
-            UpCommand.check("--port", port, 0, LAST_PORT);
+            CommandFailure.checkRange("--port", port, 0, LAST_PORT);
         }
         if (dataPort != null) {
-            UpCommand.check("--data-port", dataPort, 0, LAST_PORT);
+            CommandFailure.checkRange("--data-port", dataPort, 0, LAST_PORT);
         }
         return new Applicant(name, host, port, dataPort, dir, bind);
     }

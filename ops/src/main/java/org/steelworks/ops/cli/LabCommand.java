@@ -97,7 +97,7 @@ final class LabCommand implements Runnable {
             out.println("Cluster http://127.0.0.1:" + port);
             out.println("Token   " + cluster.token());
             out.flush();
-            if (!SteelMain.quiet(spec)) {
+            if (!Invocation.of(spec).quiet()) {
                 PrintWriter err = spec.commandLine().getErr();
                 err.println((told == null ? "" : told + "\n") + machines
                         + " machines start; steel status shows them. Ctrl-C ends them and leaves " + dir + ".");

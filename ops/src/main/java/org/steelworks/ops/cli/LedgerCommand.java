@@ -46,7 +46,7 @@ final class LedgerCommand implements Runnable {
             @Mixin ClusterOptions cluster)
             throws IOException, InterruptedException {
         if (VerifyFollower.isJob(dir.toString()) && !Files.exists(dir)) {
-            try (ProgressLine progress = SteelMain.progress(spec, "computing")) {
+            try (ProgressLine progress = Invocation.of(spec).progress("computing")) {
                 return new VerifyFollower(
                                 cluster.client(),
                                 dir.toString(),
@@ -56,7 +56,7 @@ final class LedgerCommand implements Runnable {
             }
         }
         List<LedgerReplay.Verdict> verdicts;
-        try (ProgressLine progress = SteelMain.progress(spec, "computing")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("computing")) {
             verdicts = LedgerReplay.verify(dir, from == null ? 1 : from, to, new LedgerReplay.Listener() {
                 @Override
                 public void note(String sentence) {

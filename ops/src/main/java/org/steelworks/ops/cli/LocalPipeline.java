@@ -55,7 +55,7 @@ final class LocalPipeline {
     private void evaluate(Recipe recipe, Path folder) throws IOException {
         EvalSpec wanted = EvalMain.spec(recipe.spec(), folder);
         ScoreReport report;
-        try (ProgressLine progress = SteelMain.progress(command, "evaluating")) {
+        try (ProgressLine progress = Invocation.of(command).progress("evaluating")) {
             report = EvalRun.run(
                     wanted, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
         }

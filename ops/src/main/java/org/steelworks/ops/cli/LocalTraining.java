@@ -104,7 +104,7 @@ final class LocalTraining {
                 folder.resolve("node"), slots, kernelThreads, port, true, ChapterSetting.of(chapter.asked()));
         NodeLog.into(options.dir());
         try (LocalNode node = LocalNode.start(options);
-                StatusLine status = SteelMain.status(command)) {
+                StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
             TrainJob job = new TrainJob(node, text, recipe.spec().train().steps(), name, folder, slots);
             return exitCode(command, job.runUntilSignal(new ConsoleProgress(status), status::say));

@@ -18,6 +18,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.doctor.Finding;
 import org.steelworks.ops.process.CudaDevices;
+import org.steelworks.ops.upload.ByteSize;
 
 /** The checks of {@code steel doctor}. Each says what it found; what is wrong comes with the advice. */
 final class MachineCheck {
@@ -85,8 +86,7 @@ final class MachineCheck {
     }
 
     private static Finding memory(MachineFacts machine) {
-        String found =
-                PlanCommand.size(machine.memoryBytes()) + ", available " + PlanCommand.size(machine.availableBytes());
+        String found = ByteSize.text(machine.memoryBytes()) + ", available " + ByteSize.text(machine.availableBytes());
         return machine.availableBytes() >= LITTLE_MEMORY
                 ? new Finding("memory", Finding.State.OK, found, "")
                 : new Finding("memory", Finding.State.WARNING, found, "steel plan RECIPE says what a training needs");
@@ -97,7 +97,7 @@ final class MachineCheck {
             return new Finding(item, Finding.State.MISSING, path + " does not exist", advice);
         }
         FileStore store = Files.getFileStore(path);
-        String found = PlanCommand.size(store.getUsableSpace()) + " free of " + PlanCommand.size(store.getTotalSpace());
+        String found = ByteSize.text(store.getUsableSpace()) + " free of " + ByteSize.text(store.getTotalSpace());
         if (!Files.isWritable(path)) {
             return new Finding(
                     item, Finding.State.MISSING, found + ", not writable", "make " + path + " writable for this user");

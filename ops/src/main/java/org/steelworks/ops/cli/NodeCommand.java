@@ -171,13 +171,13 @@ final class NodeCommand implements Callable<Integer> {
                     CommandFailure.USAGE, "--https is for control nodes, and an invitation grants worker roles only");
         }
         if (workers != null) {
-            UpCommand.check("--workers", workers, 0, 1022);
+            CommandFailure.checkRange("--workers", workers, 0, 1022);
         }
         try {
             Enrolment enrolment = new Enrolment(invitation, invited.applicant(dir, local.bind()));
             boolean first = enrolment.existing().isEmpty();
             JoinBundle bundle = enrolment.complete();
-            if (first && !SteelMain.quiet(spec)) {
+            if (first && !Invocation.of(spec).quiet()) {
                 spec.commandLine().getErr().println("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
             }
             return bundle;
@@ -254,7 +254,7 @@ final class NodeCommand implements Callable<Integer> {
             if (told != null) {
                 spec.commandLine().getErr().println(told);
             }
-            if (https && !SteelMain.quiet(spec)) {
+            if (https && !Invocation.of(spec).quiet()) {
                 spec.commandLine()
                         .getErr()
                         .println("On other machines: steel status --cluster "
@@ -276,7 +276,7 @@ final class NodeCommand implements Callable<Integer> {
             out.flush();
             awaitCluster(node, settings, end);
             int exitCode = ended(end);
-            if (node.drain() && !SteelMain.quiet(spec)) {
+            if (node.drain() && !Invocation.of(spec).quiet()) {
                 spec.commandLine().getErr().println("The workers have left their runs.");
             }
             return exitCode;
@@ -301,7 +301,7 @@ final class NodeCommand implements Callable<Integer> {
                 }
             }
         }
-        if (!SteelMain.quiet(spec)) {
+        if (!Invocation.of(spec).quiet()) {
             err.println("Joined the cluster.");
             err.flush();
         }
@@ -309,7 +309,7 @@ final class NodeCommand implements Callable<Integer> {
 
     private int ended(CompletableFuture<Integer> end) throws InterruptedException, ExecutionException {
         int exitCode = end.get();
-        if (!SteelMain.quiet(spec)) {
+        if (!Invocation.of(spec).quiet()) {
             spec.commandLine().getErr().println("Leaving the cluster; what is unfinished here is done elsewhere.");
         }
         return exitCode;

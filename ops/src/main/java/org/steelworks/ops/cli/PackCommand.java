@@ -102,7 +102,7 @@ final class PackCommand implements Callable<Integer> {
                 : new PackRules.Corrected(fields);
         PackSpec wanted = new PackSpec(in, tokenizer, out, block, blocksPerShard, rules, threads);
         PackReport report;
-        try (ProgressLine progress = SteelMain.progress(spec, "packing")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("packing")) {
             report = PackRun.run(
                     wanted,
                     now -> progress.show(

@@ -145,7 +145,7 @@ final class PrepareCommand implements Callable<Integer> {
         if (trace || traceSample != null) {
             traced = PrepareSpec.documents(trace, traceSample == null ? 0 : traceSample);
         }
-        try (LocalPrepare local = SteelMain.cleaning(spec)) {
+        try (LocalPrepare local = Invocation.of(spec).cleaning()) {
             return clean(local, inputs, names, folder, traced, texts.over(said));
         }
     }

@@ -41,7 +41,7 @@ final class PrepareOutcome {
         if (refusal != null) {
             throw new CommandFailure(CommandFailure.USAGE, refusal);
         }
-        try (ProgressLine progress = SteelMain.progress(command, what)) {
+        try (ProgressLine progress = Invocation.of(command).progress(what)) {
             return local.run(
                     wanted,
                     now -> progress.show(

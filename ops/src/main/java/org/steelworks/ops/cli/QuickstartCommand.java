@@ -74,7 +74,7 @@ final class QuickstartCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        try (StatusLine status = SteelMain.status(spec)) {
+        try (StatusLine status = Invocation.of(spec).status()) {
             if (in == null) {
                 bundled(new Screen(status));
             } else {

@@ -29,7 +29,7 @@ final class RestoreCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + file);
         }
         Path node;
-        try (ProgressLine progress = SteelMain.progress(spec, "restoring")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("restoring")) {
             node = NodeBackup.restore(file, (done, all) -> progress.show(done, all, BackupCommand.megabytes(done)));
         }
         spec.commandLine().getOut().println(node);

@@ -103,9 +103,9 @@ final class ServeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        UpCommand.check("--port", port, 0, 65_535);
-        UpCommand.check("--slots", slots, 1, 1024);
-        UpCommand.check("--waiting", waiting, 1, 1 << 20);
+        CommandFailure.checkRange("--port", port, 0, 65_535);
+        CommandFailure.checkRange("--slots", slots, 1, 1024);
+        CommandFailure.checkRange("--waiting", waiting, 1, 1 << 20);
         List<String> all = Stream.concat(models.stream(), more.stream()).toList();
         if (all.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
@@ -121,7 +121,7 @@ final class ServeCommand implements Callable<Integer> {
             out.println("Chat  " + serving.url());
             out.println("API   " + serving.url() + "/v1");
             out.flush();
-            if (!SteelMain.quiet(spec)) {
+            if (!Invocation.of(spec).quiet()) {
                 err.println("Serving " + String.join(", ", serving.names()) + ". Ctrl-C ends it.");
             }
             int exitCode = end.get();

@@ -30,7 +30,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "Exit codes: 0 done, 1 failed, 2 usage or recipe, 3 cluster unreachable, 4 not found, 5 unauthorised,"
                     + " 130 interrupted."
         })
-public final class SteelMain implements Runnable {
+public final class SteelMain implements Runnable, Invocation {
     private final Streams streams;
 
     @Spec
@@ -104,30 +104,19 @@ public final class SteelMain implements Runnable {
         }
     }
 
-    /** What the command of this specification talks to. */
-    static Streams streams(CommandSpec spec) {
-        return main(spec).streams;
+    @Override
+    public Streams streams() {
+        return streams;
     }
 
-    /** Where a command shows how far it is. */
-    static StatusLine status(CommandSpec spec) {
-        return new StatusLine(streams(spec), main(spec).quiet, System::nanoTime);
+    @Override
+    public boolean quiet() {
+        return quiet;
     }
 
-    /** A progress line of a command. */
-    static ProgressLine progress(CommandSpec spec, String what) {
-        return new ProgressLine(streams(spec), main(spec).quiet, what, System::nanoTime);
-    }
-
-    /** Whether progress is unwanted. */
-    static boolean quiet(CommandSpec spec) {
-        return main(spec).quiet;
-    }
-
-    /** What a cleaning of the command runs on; close it. */
-    static LocalPrepare cleaning(CommandSpec spec) {
-        LocalPrepare begun = main(spec).cleaning;
-        return (begun == null ? LocalPrepare.start() : begun).awaitLoggers();
+    @Override
+    public LocalPrepare cleaning() {
+        return (cleaning == null ? LocalPrepare.start() : cleaning).awaitLoggers();
     }
 
     private static SteelMain main(CommandSpec spec) {

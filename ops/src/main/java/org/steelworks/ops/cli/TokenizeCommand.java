@@ -48,10 +48,10 @@ final class TokenizeCommand implements Callable<Integer> {
         if (threads < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--threads " + threads + ": at least one thread is needed");
         }
-        Streams streams = SteelMain.streams(spec);
+        Streams streams = Invocation.of(spec).streams();
         try (Tokenizer words = Tokenizer.open(tokenizer);
                 TokenLines lines = new TokenLines(words, decode, threads)) {
-            if (!SteelMain.quiet(spec)) {
+            if (!Invocation.of(spec).quiet()) {
                 streams.err().println(words.engine());
             }
             lines.run(streams.in(), streams.out());

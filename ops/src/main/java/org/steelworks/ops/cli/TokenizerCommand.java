@@ -117,8 +117,8 @@ final class TokenizerCommand implements Runnable {
     }
 
     private TokenizerTraining.Outcome train(TokenizerTraining.Spec wanted) throws IOException {
-        try (ProgressLine reading = SteelMain.progress(spec, "counting words");
-                ProgressLine merging = SteelMain.progress(spec, "merging pairs")) {
+        try (ProgressLine reading = Invocation.of(spec).progress("counting words");
+                ProgressLine merging = Invocation.of(spec).progress("merging pairs")) {
             return TokenizerTraining.run(wanted, new TokenizerTraining.Progress() {
                 @Override
                 public void reading(long bytes, long total) {
@@ -160,7 +160,7 @@ final class TokenizerCommand implements Runnable {
             throws IOException {
         List<Path> folders = beside == null ? List.of(folder) : List.of(folder, beside);
         List<Tokenizer> opened = new ArrayList<>();
-        try (ProgressLine progress = SteelMain.progress(spec, "encoding")) {
+        try (ProgressLine progress = Invocation.of(spec).progress("encoding")) {
             for (Path each : folders) {
                 opened.add(Tokenizer.open(each));
             }

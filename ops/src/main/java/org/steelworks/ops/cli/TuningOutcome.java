@@ -45,7 +45,7 @@ final class TuningOutcome {
 
     private static TuningReport run(CommandSpec command, TuningConversion.Request request, ToIntFunction<String> tokens)
             throws IOException {
-        try (ProgressLine progress = SteelMain.progress(command, "converting")) {
+        try (ProgressLine progress = Invocation.of(command).progress("converting")) {
             return TuningConversion.run(
                     request,
                     tokens,

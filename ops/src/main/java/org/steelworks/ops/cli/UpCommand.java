@@ -60,10 +60,10 @@ final class UpCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         int slots = workers != null ? workers : unasked(threads);
-        check("--workers", slots, 1, 1022);
-        check("--threads", threads, 1, 1024);
-        check("--port", port, 0, 65_535);
-        check("--join-port", joinPort, 0, 65_535);
+        CommandFailure.checkRange("--workers", slots, 1, 1022);
+        CommandFailure.checkRange("--threads", threads, 1, 1024);
+        CommandFailure.checkRange("--port", port, 0, 65_535);
+        CommandFailure.checkRange("--join-port", joinPort, 0, 65_535);
         CompletableFuture<Integer> end = EndSignals.first();
         Path folder = dir.toAbsolutePath().normalize().resolve("node");
         try (LocalNode node = LocalNode.start(
@@ -80,7 +80,7 @@ final class UpCommand implements Callable<Integer> {
                 out.println("Nodes   join at 127.0.0.1:" + joinPort);
             }
             out.flush();
-            if (!SteelMain.quiet(spec)) {
+            if (!Invocation.of(spec).quiet()) {
                 err.println(slots + (slots == 1 ? " worker" : " workers") + ". Submit with: steel submit RECIPE"
                         + (port == 7600 ? "" : " --cluster " + node.url()) + ". Ctrl-C ends the cluster.");
             }
@@ -95,12 +95,5 @@ final class UpCommand implements Callable<Integer> {
     static int unasked(int threads) {
         return Math.max(
                 1, Math.min(MOST_WORKERS_UNASKED, Runtime.getRuntime().availableProcessors() / Math.max(1, threads)));
-    }
-
-    static void check(String option, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new CommandFailure(
-                    CommandFailure.USAGE, option + " is " + value + ": give one from " + least + " to " + most);
-        }
     }
 }

@@ -69,7 +69,7 @@ final class Uploader {
         long total = local.bytes();
         long[] done = {0};
         try (ProgressLine line =
-                SteelMain.progress(command, "reading " + local.root().getFileName())) {
+                Invocation.of(command).progress("reading " + local.root().getFileName())) {
             return local.manifest(read -> line.show(done[0] += read, total, ByteSize.text(total)));
         }
     }
@@ -107,7 +107,7 @@ final class Uploader {
         long stored = -1;
         int failures = 0;
         String name = upload.local().root().getFileName().toString();
-        try (ProgressLine line = SteelMain.progress(command, "uploading " + name)) {
+        try (ProgressLine line = Invocation.of(command).progress("uploading " + name)) {
             while (true) {
                 try {
                     JsonNode state = declare(upload);
@@ -222,7 +222,7 @@ final class Uploader {
     }
 
     private void note(String sentence) {
-        if (!SteelMain.quiet(command)) {
+        if (!Invocation.of(command).quiet()) {
             command.commandLine().getErr().println(sentence);
             command.commandLine().getErr().flush();
         }

@@ -38,7 +38,7 @@ import org.steelworks.ops.status.WorkerView;
  * The node's Prometheus meters, base units. Labels have few values: roles, nodes, states, active jobs; never an actor's
  * path or a worker's id. Thread-safe.
  */
-public final class Meters {
+public final class Meters implements StepListener {
     private static final int MAX_ACTORS = 20_000;
     private static final String DEAD = "Messages without a receiver";
     private static final String UNHANDLED = "Messages that their actor did not handle";
@@ -98,6 +98,7 @@ public final class Meters {
     }
 
     /** A stable step of a job's run. */
+    @Override
     public void step(String job, StepMetrics metrics) {
         efforts.computeIfAbsent(job, key -> new Effort()).worked(metrics.seconds(), System.nanoTime());
         Counter.builder("steel.train.tokens")
@@ -118,6 +119,7 @@ public final class Meters {
     }
 
     /** A run ended: its meters go. */
+    @Override
     public void ended(String job) {
         efforts.remove(job);
         lastSteps.updateAndGet(before -> {

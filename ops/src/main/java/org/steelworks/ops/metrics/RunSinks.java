@@ -29,7 +29,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
 
     private final String job;
     private final Path dir;
-    private final Meters meters;
+    private final StepListener meters;
     private final Clock clock;
     private final String host;
     private final MetricsTail tail;
@@ -40,7 +40,8 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private long plottedMs;
     private String refusal = "";
 
-    private RunSinks(ActorContext<Command> context, String job, Path dir, Meters meters, Clock clock, String host) {
+    private RunSinks(
+            ActorContext<Command> context, String job, Path dir, StepListener meters, Clock clock, String host) {
         super(context);
         this.job = job;
         this.dir = dir;
@@ -57,7 +58,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
      * @param dir the run's folder
      * @param host part of the event files' names: the node's name
      */
-    public static Behavior<Command> create(String job, Path dir, Meters meters, Clock clock, String host) {
+    public static Behavior<Command> create(String job, Path dir, StepListener meters, Clock clock, String host) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
             return new RunSinks(context, job, dir, meters, clock, host);

@@ -11,7 +11,7 @@ final class CountedMailboxes implements Extension {
     static final Id ID = new Id();
 
     /** Finds the mailboxes of a system. */
-    static final class Id extends AbstractExtensionId<CountedMailboxes> {
+    public static final class Id extends AbstractExtensionId<CountedMailboxes> {
         @Override
         public CountedMailboxes createExtension(ExtendedActorSystem system) {
             return new CountedMailboxes();

@@ -45,8 +45,8 @@ import org.steelworks.ops.data.AskedWeights;
 import org.steelworks.ops.data.DataAnswers;
 import org.steelworks.ops.data.DataBook;
 import org.steelworks.ops.data.StoppedRunData;
-import org.steelworks.ops.metrics.Meters;
 import org.steelworks.ops.metrics.RunSinks;
+import org.steelworks.ops.metrics.StepListener;
 import org.steelworks.ops.run.Copies;
 import org.steelworks.ops.run.FolderRecipe;
 import org.steelworks.ops.run.RunDataFile;
@@ -94,7 +94,7 @@ final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> 
             RunFeeder.OwnNode feeds,
             Consumer<RunNews> watcher,
             Clock clock,
-            Meters meters,
+            StepListener meters,
             ActorHealth health,
             Duration folderWait,
             Function<Path, Copies> copies,

@@ -15,4 +15,9 @@ public final class TextLengthFilter extends RangeFilter {
     public double measure(String text) {
         return text.codePointCount(0, text.length());
     }
+
+    @Override
+    public int longestDocument() {
+        return (int) range().max();
+    }
 }
