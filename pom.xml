@@ -18,6 +18,7 @@
 
   <modules>
     <module>cluster-core</module>
+    <module>data-actors/text</module>
     <module>data-actors</module>
     <module>gpu-actors</module>
     <module>checkpoint</module>
@@ -73,6 +74,8 @@
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>data-actors</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>gpu-actors</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId><version>${project.version}</version></dependency>

@@ -278,6 +278,7 @@ quick_part() {
         number=$((number + 1))
         case $m in
             cluster-core) package=core ;;
+            data-actors/text) package=text ;;
             *) package=${m%-actors} ;;
         esac
         echo "until $package $((now + (quick_end - now) * number / count))" >>"$state/quick"

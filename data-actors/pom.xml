@@ -14,8 +14,8 @@
 
   <dependencies>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-typed_2.13</artifactId></dependency>
-    <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId></dependency>
     <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId></dependency>
     <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
@@ -31,9 +31,21 @@
     <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-format-structures</artifactId></dependency>
     <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-testkit_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
+
+  <build>
+    <testResources>
+      <testResource><directory>src/test/resources</directory></testResource>
+      <!-- The filters' tests open these models as files, which a test jar cannot provide. -->
+      <testResource>
+        <directory>text/src/test/resources</directory>
+        <includes><include>fasttext/**</include><include>perplexity/**</include></includes>
+      </testResource>
+    </testResources>
+  </build>
 </project>

@@ -1,7 +1,7 @@
 """Writes what Jinja2 makes of small templates and whole chat templates, with the settings of transformers.
 
     pip install transformers==4.51.3 jinja2==3.1.6
-    python tools/make_chat_cases.py data-actors/src/test/resources/chat/cases.json
+    python tools/make_chat_cases.py data-actors/text/src/test/resources/chat/cases.json
 
 Tests of the package data.chat.template expect the same. All templates are our own. It is 14:05:09 on 7 March 2025.
 """

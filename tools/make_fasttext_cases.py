@@ -2,7 +2,7 @@
 
     python tools/make_fasttext_cases.py OUT
 
-needs the packages fasttext-wheel 0.9.2 and numpy below 2; OUT is data-actors/src/test/resources/fasttext. Languages and
+needs the packages fasttext-wheel 0.9.2 and numpy below 2; OUT is data-actors/text/src/test/resources/fasttext. Languages and
 texts are invented; the models mean nothing.
 """
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the merges that Hugging Face's trainer learns, for the tests of `steel tokenizer train`.
 
-    make_merge_cases.py --vocabulary 1500 data-actors/src/test/resources/merges/*.jsonl
+    make_merge_cases.py --vocabulary 1500 data-actors/text/src/test/resources/merges/*.jsonl
 
 For each NAME.jsonl of {"text": ...} lines NAME.merges is written beside it, one merge a line. Needs the Python package
 `tokenizers` (0.21 or later).

@@ -3,7 +3,7 @@
     python tools/make_perplexity_cases.py BUILD_BINARY OUT
 
 needs the packages sentencepiece 0.2.3 and kenlm 0.3.0; BUILD_BINARY is the program of that name from KenLM's sources,
-OUT is data-actors/src/test/resources/perplexity. Corpus and n-grams are invented; the models mean nothing.
+OUT is data-actors/text/src/test/resources/perplexity. Corpus and n-grams are invented; the models mean nothing.
 """
 
 import json

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the ids that transformers gives a plain prompt, with small tokenizers of Llama 2's and Llama 3's kind.
 
-    python tools/make_prompt_cases.py data-actors/src/test/resources/prompt-ids.json
+    python tools/make_prompt_cases.py data-actors/text/src/test/resources/prompt-ids.json
 
 Needs transformers 4.57. PromptIdsTest reads the file.
 """

@@ -191,7 +191,7 @@ public final class JobScheduler {
             Clock clock,
             BooleanSupplier holds,
             UnaryOperator<Behavior<Command>> around) {
-        return Behaviors.supervise(around.apply(SchedulerLife.create(settings, recipes, launcher, clock, holds)))
+        return Behaviors.supervise(around.apply(JobSchedulerActor.create(settings, recipes, launcher, clock, holds)))
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
     }
 

@@ -12,7 +12,6 @@ import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
-import org.steelworks.core.protocol.WireMessage;
 
 /**
  * Pekko's serializer of every {@link WireMessage}. Input is not trusted: an unknown class or id, a length beyond the

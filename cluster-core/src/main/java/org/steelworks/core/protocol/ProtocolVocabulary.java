@@ -18,7 +18,7 @@ import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
-import org.steelworks.core.reward.Judge;
+import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -104,7 +104,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.Answered.class,
                 AnsweredPrompt.class,
                 AnsweredPrompt.Scored.class,
-                Judge.Verdict.class,
+                RewardFunction.Verdict.class,
                 StepNotice.Differs.class,
                 StepNotice.Computed.class,
                 AttentionSpec.class,

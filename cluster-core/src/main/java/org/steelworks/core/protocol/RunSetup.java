@@ -1,6 +1,7 @@
 package org.steelworks.core.protocol;
 
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;

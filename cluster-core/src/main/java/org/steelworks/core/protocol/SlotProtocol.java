@@ -5,6 +5,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.reason.Reason;
 
 /**

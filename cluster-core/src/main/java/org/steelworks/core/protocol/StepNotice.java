@@ -4,6 +4,7 @@ import java.util.List;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
 
 /** What a member tells the run coordinator of its own accord. */

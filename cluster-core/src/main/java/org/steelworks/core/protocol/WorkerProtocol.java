@@ -9,6 +9,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;

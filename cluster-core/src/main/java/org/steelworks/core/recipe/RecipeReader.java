@@ -242,9 +242,9 @@ public final class RecipeReader {
      *
      * @throws RecipeException when the text is refused
      */
-    public ScienceSettings science(String resolvedYaml, String name, Path folder) {
+    public FixedRecipeKeys science(String resolvedYaml, String name, Path folder) {
         RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
-        return ScienceSettings.of(values.kind(), values);
+        return FixedRecipeKeys.of(values.kind(), values);
     }
 
     /**

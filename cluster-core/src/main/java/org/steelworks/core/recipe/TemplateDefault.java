@@ -33,7 +33,7 @@ public final class TemplateDefault {
      *
      * @param run the settings of that run
      */
-    public static Recipe ofRun(Recipe recipe, ScienceSettings run) {
+    public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
         String template = run.values().get(KEY);
         return template != null && applies(recipe) ? with(recipe, template, OF_RUN) : recipe;
     }

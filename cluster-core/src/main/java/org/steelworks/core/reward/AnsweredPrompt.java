@@ -14,7 +14,7 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
      * @param tokens with the one that ended it
      * @param advantage over the others, which is what the model learns from
      */
-    public record Scored(String text, int tokens, Judge.Verdict verdict, double reward, double advantage) {}
+    public record Scored(String text, int tokens, RewardFunction.Verdict verdict, double reward, double advantage) {}
 
     public AnsweredPrompt {
         answers = List.copyOf(answers);

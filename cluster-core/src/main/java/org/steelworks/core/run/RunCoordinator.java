@@ -37,7 +37,7 @@ import org.steelworks.core.reason.Reason;
  * when journal or files fail; the parent starts it again. After {@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or
  * {@link RunUpdate.Failed} it only lets workers go and waits to be stopped.
  *
- * <p>States: opening (files) → running (claims, {@link RunLife}) → closing (files) → over.
+ * <p>States: opening (files) → running (claims, {@link RunDriver}) → closing (files) → over.
  */
 public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Command, RunEvent, RunState> {
     private static final Duration TICK = Duration.ofMillis(20);
@@ -99,7 +99,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final Clock clock;
-    private RunLife life;
+    private RunDriver life;
     private RunUpdate last;
     private boolean over;
 
@@ -243,7 +243,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         }
         ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, Told::new);
         ports.start(new CoordinatorHost(context));
-        life = new RunLife(assignment, state, opened.history(), ports, feed, parent, slots, context);
+        life = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Slots(listing.getAllServiceInstances(SlotProtocol.KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
@@ -269,7 +269,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private Effect<RunEvent, RunState> after(Runnable input) {
         input.run();
         life.settle();
-        List<RunLife.Step> steps = life.takeSteps();
+        List<RunDriver.Step> steps = life.takeSteps();
         if (steps.isEmpty()) {
             return Effect().none();
         }

@@ -23,9 +23,9 @@ public final class OutcomeRule {
      */
     public record Outcome(Decision decision, boolean finite, String reason) {}
 
-    private final StepScience science;
+    private final StepSpec science;
 
-    public OutcomeRule(StepScience science) {
+    public OutcomeRule(StepSpec science) {
         this.science = science;
     }
 

@@ -59,7 +59,7 @@ public final class StepMachine {
 
     private final Member self;
     private final LeafTree tree;
-    private final StepScience science;
+    private final StepSpec science;
     private final OutcomeRule outcomes;
     private final StepPort port;
     private final RepairTimer repair = new RepairTimer();
@@ -112,7 +112,7 @@ public final class StepMachine {
      * @param self this life of this worker
      * @param science what the run's recipe says about steps
      */
-    public StepMachine(Member self, StepScience science, StepPort port) {
+    public StepMachine(Member self, StepSpec science, StepPort port) {
         this.self = self;
         this.science = science;
         this.tree = new LeafTree(science.leaves());

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
 import org.steelworks.core.leaf.LeafRange;
-import org.steelworks.core.protocol.WireMessage;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;

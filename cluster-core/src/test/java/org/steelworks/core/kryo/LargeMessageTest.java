@@ -31,7 +31,6 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.StepNotice;
-import org.steelworks.core.protocol.WireMessage;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;

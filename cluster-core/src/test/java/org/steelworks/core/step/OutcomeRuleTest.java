@@ -13,7 +13,7 @@ import org.steelworks.core.generation.ValidationLosses;
 
 class OutcomeRuleTest {
     private static Decision decide(boolean perToken, double clip, double[] losses, long[] targets, double square) {
-        StepScience science = new StepScience(
+        StepSpec science = new StepSpec(
                 losses.length, 1, perToken, clip, step -> 0.5, 10, step -> false, step -> false, 0, parts -> parts[0]);
         Prepared share = new Prepared(
                 1,

@@ -22,7 +22,7 @@ final class SimValues {
     final int buckets;
     final long steps;
     final LeafTree tree;
-    final StepScience science;
+    final StepSpec science;
     /** The step whose first leaf has no finite loss, whoever computes it; 0 for none. */
     final long badStep;
 
@@ -37,7 +37,7 @@ final class SimValues {
 
     SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long badStep) {
         this(
-                new StepScience(
+                new StepSpec(
                         leaves,
                         buckets,
                         false,
@@ -68,7 +68,7 @@ final class SimValues {
         return new SimValues(science, steps, badStep, dataAfter, more);
     }
 
-    private SimValues(StepScience science, long steps, long badStep, List<Long> dataAfter, List<Long> chaptersAfter) {
+    private SimValues(StepSpec science, long steps, long badStep, List<Long> dataAfter, List<Long> chaptersAfter) {
         this.dataAfter = List.copyOf(dataAfter);
         this.chaptersAfter = List.copyOf(chaptersAfter);
         this.badStep = badStep;

@@ -1,2 +1,2 @@
-/** Which samples a leaf of a step consists of, and how far ahead they may be asked for. Pure. */
+/** Feeds a run's blocks to its workers: the shards of a run, the thread that sends them, and the actor around both. */
 package org.steelworks.data.feed;

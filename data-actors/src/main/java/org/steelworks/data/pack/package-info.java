@@ -1,2 +1,2 @@
-/** Steel-LLM's packed token files: their bytes, and how token ids fill them. Pure. */
+/** Tokenizes documents and packs the tokens into shards. */
 package org.steelworks.data.pack;

@@ -9,9 +9,9 @@ import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.BlockTable;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.ShardEntry;
-import org.steelworks.data.feed.SampleRange;
 import org.steelworks.data.order.SampleOrder;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.plan.SampleRange;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /** Gives the token ids of a run's samples. Safe for any thread as far as its buffers are not shared. */
 public final class BlockSource {

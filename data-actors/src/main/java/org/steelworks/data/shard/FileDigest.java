@@ -9,7 +9,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /** Digests of whole files, as lower-case hex. */
-final class FileDigest {
+public final class FileDigest {
     /** From this size on the original's identity covers the two ends of a file only. */
     private static final long ORIGINAL_WHOLE = 50_000_000;
 
@@ -22,7 +22,7 @@ final class FileDigest {
     }
 
     /** SHA-256 of the whole file. */
-    static String sha256(Path file) throws IOException {
+    public static String sha256(Path file) throws IOException {
         MessageDigest digest = sha256();
         try (InputStream in = Files.newInputStream(file)) {
             update(digest, in, Long.MAX_VALUE);

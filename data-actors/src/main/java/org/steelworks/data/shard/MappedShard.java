@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import org.agrona.IoUtil;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.ShardHeader;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.ShardHeader;
 
 /**
  * A shard file mapped into memory, of any size, read block by block. Reads are safe for any thread; {@link #close} only

@@ -3,8 +3,8 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import org.steelworks.data.pack.TokenType;
-import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.data.shard.format.TokenType;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * A folder of shards whose blocks are rows of marked tokens, each written as it is given. It is published whole by {@link #publish},

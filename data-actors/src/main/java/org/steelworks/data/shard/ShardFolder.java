@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * The folder that a packing writes to. Everything is written aside, synced, and renamed into place, the index last: a
  * folder with an index is complete. What a killed packing left is removed when the next one begins.
  */
-final class ShardFolder {
+public final class ShardFolder {
     static final String TOKENIZER = "tokenizer";
     private static final String ASIDE = ".packing";
     private static final List<String> TOKENIZER_FILES = List.of(
@@ -42,7 +42,7 @@ final class ShardFolder {
     }
 
     /** Prepares the folder; refuses one that holds shards, or another tokenizer than the one used. */
-    static ShardFolder begin(Path out, Path tokenizer) throws IOException {
+    public static ShardFolder begin(Path out, Path tokenizer) throws IOException {
         Files.createDirectories(out);
         ShardFolder folder = new ShardFolder(out, tokenizer);
         if (Files.exists(out.resolve(ShardIndex.FILE))) {
@@ -68,12 +68,12 @@ final class ShardFolder {
     }
 
     /** Where to write. */
-    Path aside() {
+    public Path aside() {
         return aside;
     }
 
     /** Publishes all that was written aside, with the tokenizer's files and the index. */
-    void publish(ShardIndex index) throws IOException {
+    public void publish(ShardIndex index) throws IOException {
         if (!holdsTokenizer()) {
             copyTokenizer();
         }
@@ -96,7 +96,7 @@ final class ShardFolder {
     }
 
     /** Forgets what was written aside. */
-    void abandon() throws IOException {
+    public void abandon() throws IOException {
         remove(aside);
     }
 

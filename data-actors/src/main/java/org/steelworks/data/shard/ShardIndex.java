@@ -13,9 +13,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.digest.JsonPlace;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 /**
  * What {@code index.json} of a folder of shards says.

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Looks into one shard: its header, its identity and the first blocks as ids and text. */
 public final class ShardInspect {

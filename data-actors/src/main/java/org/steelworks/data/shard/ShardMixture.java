@@ -9,7 +9,7 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.data.growth.ListedShard;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * The shard sets of a run in the order of the recipe, opened. Reads are safe for any thread; {@link #close} once no reader

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.growth.ListedShard;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /** Shards that somebody wants to add to a run, opened and read once. Close it, unless somebody takes the shards over. */
 public final class ShardOffer implements AutoCloseable {

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.ledger.ShardEntry;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * The shards behind the given files and folders, in order, mapped and identified by content. Reads are safe for any

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.core.ledger.ShardEntry;
-import org.steelworks.data.pack.InvalidShard;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /** Finds, opens and verifies the shards of a {@link ShardSet}. */
 final class ShardSetReader {

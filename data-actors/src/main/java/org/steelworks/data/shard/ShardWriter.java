@@ -11,12 +11,12 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.steelworks.data.pack.Packer;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.Packer;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 /** Writes the shards of one packing process, each synced to disk when sealed. Memory: one buffer. Not thread-safe. */
-final class ShardWriter implements Packer.Shards, AutoCloseable {
+public final class ShardWriter implements Packer.Shards, AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
 
     /**
@@ -25,7 +25,7 @@ final class ShardWriter implements Packer.Shards, AutoCloseable {
      * @param elements tokens of a full shard
      * @param fit whether a first shard that is not full is cut to whole blocks
      */
-    record Format(TokenType type, int blockLength, long elements, boolean fit, int padId) {}
+    public record Format(TokenType type, int blockLength, long elements, boolean fit, int padId) {}
 
     private final Path folder;
     private final String prefix;
@@ -35,14 +35,14 @@ final class ShardWriter implements Packer.Shards, AutoCloseable {
     private MessageDigest digest;
     private FileChannel channel;
 
-    ShardWriter(Path folder, String prefix, Format format) {
+    public ShardWriter(Path folder, String prefix, Format format) {
         this.folder = folder;
         this.prefix = prefix;
         this.format = format;
     }
 
     /** The shards sealed so far, in order. */
-    List<ShardIndex.Shard> sealed() {
+    public List<ShardIndex.Shard> sealed() {
         return List.copyOf(sealed);
     }
 

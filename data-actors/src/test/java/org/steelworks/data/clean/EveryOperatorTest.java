@@ -14,11 +14,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.steelworks.data.FastTextCases;
-import org.steelworks.data.PerplexityCases;
 import org.steelworks.data.RandomTexts;
 import org.steelworks.data.clean.recipe.OperatorEntry;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
+import org.steelworks.text.FastTextCases;
+import org.steelworks.text.PerplexityCases;
 
 /**
  * What holds for every operator of the registry on every text. A new operator is taken up by itself: with its defaults, or,

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.data.text.html.HtmlText;
+import org.steelworks.text.html.HtmlText;
 
 /** Every case of the golden folder, and the cases of Data-Juicer's own operator tests. */
 @Tag("goldens")

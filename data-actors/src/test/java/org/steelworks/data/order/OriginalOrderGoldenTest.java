@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.ledger.AppendRule;
 import org.steelworks.core.ledger.DataLedger;
-import org.steelworks.data.Goldens;
 import org.steelworks.data.shard.ShardSet;
+import org.steelworks.text.Goldens;
 
 /** Against orders that the original loader and NumPy gave. */
 @Tag("goldens")

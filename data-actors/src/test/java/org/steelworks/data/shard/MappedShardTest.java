@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 class MappedShardTest {
     @TempDir

@@ -14,7 +14,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.data.Goldens;
+import org.steelworks.data.pack.PackReport;
+import org.steelworks.data.pack.PackRules;
+import org.steelworks.data.pack.PackRun;
+import org.steelworks.data.pack.PackSpec;
+import org.steelworks.data.pack.SourceSet;
+import org.steelworks.text.Goldens;
 
 /** Against files that the original program wrote. */
 @Tag("goldens")

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 /** Writes shard files by hand. */
 public final class ShardFiles {

@@ -13,8 +13,8 @@ import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.data.order.SampleOrder;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.TokenType;
 
 class ShardMixtureTest {
     private static final int PAD = 9;

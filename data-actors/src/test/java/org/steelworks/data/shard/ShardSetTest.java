@@ -16,13 +16,16 @@ import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.spec.DataSpec;
-import org.steelworks.data.feed.SampleRange;
 import org.steelworks.data.order.SampleOrder;
-import org.steelworks.data.pack.InvalidShard;
-import org.steelworks.data.pack.TokenType;
-import org.steelworks.data.raw.FieldRule;
-import org.steelworks.data.tokens.TinyTokenizer;
-import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.data.pack.PackRules;
+import org.steelworks.data.pack.PackRun;
+import org.steelworks.data.pack.PackSpec;
+import org.steelworks.data.plan.SampleRange;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.data.shard.format.TokenType;
+import org.steelworks.text.tokens.TinyTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 class ShardSetTest {
     private static final int PAD = 9;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
  * A question with what two models answered.

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.ExamFolder;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.Found;
 
 /** One subject of an exam that is taken in a chat: a rule finds the letter in what the model wrote. */

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.task.PythonSpaces;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * A context and what may follow it, as lm-eval makes tokens of them: white space at the end of the context belongs to what follows,

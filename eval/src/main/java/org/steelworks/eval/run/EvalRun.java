@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.journal.SampleJournal;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.ModelFolder;
 import org.steelworks.eval.result.ResultsJson;
 import org.steelworks.eval.result.ResultsWriter;
 import org.steelworks.eval.score.ScoreReport;
@@ -232,7 +232,7 @@ public final class EvalRun {
         }
         List<String> notes = notes(model, parts.values());
         shortened.note().ifPresent(notes::add);
-        for (Map.Entry<String, ObjectNode> answers : HandIn.of(samples).entrySet()) {
+        for (Map.Entry<String, ObjectNode> answers : Submission.of(samples).entrySet()) {
             notes.add("the right answers of " + answers.getKey() + " are secret, so it has no score here; hand in "
                     + writer.handIn(answers.getKey(), answers.getValue()));
         }

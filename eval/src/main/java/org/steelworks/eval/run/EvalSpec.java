@@ -3,7 +3,7 @@ package org.steelworks.eval.run;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.eval.model.ModelDevice;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
@@ -33,7 +33,7 @@ public record EvalSpec(
         int fewShot,
         List<String> promptMappers,
         ModelDevice device,
-        Asking asking) {
+        PromptOptions asking) {
     /** No limit. */
     public static final long ALL = Long.MAX_VALUE;
 
@@ -60,7 +60,7 @@ public record EvalSpec(
 
     /** All samples, no examples, prompts as the data want them, one thread of the processor, the model's own tokenizer. */
     public static EvalSpec of(Path model, List<EvalTask> tasks, Path data, Path out) {
-        return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), Asking.USUAL);
+        return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), PromptOptions.USUAL);
     }
 
     /** Folder of a task's data. */
@@ -85,7 +85,7 @@ public record EvalSpec(
         return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, asking);
     }
 
-    public EvalSpec withAsking(Asking other) {
+    public EvalSpec withAsking(PromptOptions other) {
         return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, other);
     }
 

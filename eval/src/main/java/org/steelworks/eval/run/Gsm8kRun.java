@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.Gsm8kFile;
 import org.steelworks.eval.task.answer.NumberAnswer;

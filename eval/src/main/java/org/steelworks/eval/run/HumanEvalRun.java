@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.sandbox.PythonSandbox;
 import org.steelworks.eval.sandbox.Verdict;
 import org.steelworks.eval.score.TaskScore;

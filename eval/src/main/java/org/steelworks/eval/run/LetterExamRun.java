@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import org.steelworks.eval.model.ContinuationScores;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.ContinuationScores;
+import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.ExamFolder;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** One subject of an exam that is asked by letters: the one that is most likely behind the question is the answer. */
 final class LetterExamRun implements TaskRun {

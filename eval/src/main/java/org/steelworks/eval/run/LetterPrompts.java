@@ -3,14 +3,14 @@ package org.steelworks.eval.run;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.TextGenerator;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.task.ChoicePrompt;
 import org.steelworks.eval.task.LeastCut;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Questions of one subject as the model reads them. Where one is too long, whole examples are left out first, then the beginning

@@ -2,8 +2,8 @@ package org.steelworks.eval.run;
 
 import java.io.IOException;
 import java.util.Arrays;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * The tokens that a model writes for the letters of the options. Many tokenizers have two for a letter, one of them with a space

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.LanguageModel;
 
 /**
  * An evaluation whose samples are computed in any order, for whoever shares them out among processes and keeps them in a

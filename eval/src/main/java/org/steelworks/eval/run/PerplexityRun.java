@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Digest128;
-import org.steelworks.data.pack.InvalidShard;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardSet;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
-import org.steelworks.gpu.network.MicroBatchLoss;
+import org.steelworks.gpu.model.MicroBatchLoss;
 
 /**
  * Mean cross-entropy over the blocks of a folder of shards, block by block in the order of the index, so that the result

@@ -22,8 +22,8 @@ import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.InvalidTaskData;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
  * Scores the answers of an earlier evaluation again, by the rules of today and without a model. New files are written beside the old

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** Parts that the lines of all samples files have, as lm-eval writes them. */
 final class SampleLine {

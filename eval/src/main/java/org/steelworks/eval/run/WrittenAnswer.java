@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
-import org.steelworks.data.chat.ChatMessage;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.TextGenerator;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.LeastCut;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.text.chat.ChatMessage;
 
 /** Questions that a model answers in a chat, in its own words, with the most likely token each time. */
 final class WrittenAnswer {

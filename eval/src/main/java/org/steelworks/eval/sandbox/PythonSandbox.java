@@ -81,7 +81,7 @@ public final class PythonSandbox {
         try {
             verdict = sandbox.run(TRIAL);
         } catch (IOException e) {
-            throw new IOException(e.getMessage() + "; " + CageAdvice.after(String.valueOf(e.getMessage())), e);
+            throw new IOException(e.getMessage() + "; " + SandboxAdvice.after(String.valueOf(e.getMessage())), e);
         }
         if (!verdict.passed()) {
             throw new IOException(

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
  * The questions of an exam, read from a folder with one file for each subject, as they are published: {@code val/law_val.csv},

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.eval.task.answer.CevalAnswer;
+import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.CmmluAnswer;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.answer.MmluAnswer;

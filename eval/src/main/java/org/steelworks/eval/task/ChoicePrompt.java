@@ -3,6 +3,7 @@ package org.steelworks.eval.task;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToIntFunction;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
  * Prompts of one subject of an exam that is asked by letters: a line that names the subject, worked examples, the question; the

@@ -3,6 +3,7 @@ package org.steelworks.eval.task;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /**
  * The ways in which exams are asked by letters: the answer is the letter that the model finds most likely behind the question.

@@ -20,8 +20,8 @@ import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** A model with random weights takes exams in a chat: what it says is nonsense, and what becomes of it is not. */
 class ChatExamRunTest {
@@ -50,7 +50,8 @@ class ChatExamRunTest {
     }
 
     private EvalSpec spec(EvalTask task) {
-        return EvalSpec.of(model, List.of(task), data, folder.resolve("out")).withAsking(new Asking(true, false, true));
+        return EvalSpec.of(model, List.of(task), data, folder.resolve("out"))
+                .withAsking(new PromptOptions(true, false, true));
     }
 
     private static List<JsonNode> lines(Path file) throws IOException {
@@ -110,7 +111,7 @@ class ChatExamRunTest {
         for (String one : List.of("a", "b", "c", "d")) {
             ScoreReport report = EvalRun.run(
                     EvalSpec.of(model, List.of(EvalTask.MMLU), data.resolve(one), folder.resolve(one))
-                            .withAsking(new Asking(false, false, true)),
+                            .withAsking(new PromptOptions(false, false, true)),
                     EvalListener.NONE);
             hashes.add(lines(report.samples().get(0)).get(0).path("doc_hash").asText());
         }
@@ -121,7 +122,7 @@ class ChatExamRunTest {
     void missingSubjectsAndWrongAnswersAreNamed() throws IOException {
         write("ceval/val/law_val.csv", "id,question,A,B,C,D,answer\n0,水,1,2,3,4,E\n");
 
-        assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL).withAsking(Asking.USUAL), EvalListener.NONE))
+        assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL).withAsking(PromptOptions.USUAL), EvalListener.NONE))
                 .hasMessageContaining("51 of 52 subjects of ceval are missing, such as accountant");
         assertThatThrownBy(() -> EvalRun.run(spec(EvalTask.CEVAL), EvalListener.NONE))
                 .hasMessageContaining("law_val.csv, line 2: the answer is 'E'");

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.fixture.TinyModel;
-import org.steelworks.eval.model.ContinuationScores;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.ModelDevice;
+import org.steelworks.eval.inference.ContinuationScores;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.ChoicePrompt;
 import org.steelworks.eval.task.LetterTask;
+import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Against the original's evaluation: prompts and their ids exactly, logits and probabilities within its bounds. */
 @Tag("goldens")

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.fixture.SpacedTokenizer;
 import org.steelworks.eval.fixture.TinyModel;
+import org.steelworks.text.tokens.Tokenizer;
 
 class ContextTokensTest {
     private static final int FIRST = SpacedTokenizer.FIRST_PIECE;

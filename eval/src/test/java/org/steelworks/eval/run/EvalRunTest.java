@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.fixture.TinyExam;
 import org.steelworks.eval.fixture.TinyModel;
-import org.steelworks.eval.model.ModelDevice;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.EvalTask;
@@ -42,7 +42,7 @@ class EvalRunTest {
         Path model = TinyModel.write(folder.resolve("model"));
         Path exam = TinyExam.write(folder.resolve("data/cmmlu"));
         spec = EvalSpec.of(model, List.of(EvalTask.CMMLU), exam.getParent(), folder.resolve("out"))
-                .withAsking(new Asking(false, false, true));
+                .withAsking(new PromptOptions(false, false, true));
     }
 
     @Test
@@ -241,7 +241,7 @@ class EvalRunTest {
                 0,
                 List.of(),
                 ModelDevice.cpu(1),
-                Asking.USUAL);
+                PromptOptions.USUAL);
 
         TaskScore score = EvalRun.run(wanted, EvalListener.NONE, () -> false, NOON)
                 .tasks()

@@ -51,7 +51,7 @@ class HumanEvalRunTest {
     private ScoreReport evaluate(EvalTask... tasks) throws IOException {
         return EvalRun.run(
                 EvalSpec.of(model, List.of(tasks), data.getParent(), folder.resolve("out"))
-                        .withAsking(new Asking(true, false, true)),
+                        .withAsking(new PromptOptions(true, false, true)),
                 EvalListener.NONE);
     }
 

@@ -16,7 +16,6 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.fixture.TinyExam;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.ScoreReport;
@@ -24,11 +23,12 @@ import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Exams by letters in their styles, with a model of random weights that reads bytes. */
 class LetterExamRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Asking LM_EVAL = new Asking(false, false, false, true, Style.LM_EVAL, "");
+    private static final PromptOptions LM_EVAL = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");
     private static final String HEADER = "id,question,A,B,C,D,answer\n";
 
     @TempDir
@@ -49,7 +49,7 @@ class LetterExamRunTest {
         Files.writeString(file, text);
     }
 
-    private ScoreReport run(EvalTask task, Asking asking, int examples) throws IOException {
+    private ScoreReport run(EvalTask task, PromptOptions asking, int examples) throws IOException {
         return EvalRun.run(
                 EvalSpec.of(model, List.of(task), data, folder.resolve("out"))
                         .withAsking(asking)
@@ -95,7 +95,7 @@ class LetterExamRunTest {
     void cevalByLettersIsSaidByAUser() throws IOException {
         write("val/law_val.csv", HEADER + "0,水,1,2,3,4,B\n1,火,1,2,3,4,A\n");
 
-        ScoreReport report = run(EvalTask.CEVAL, new Asking(false, true, false, true, Style.ORIGINAL, ""), 0);
+        ScoreReport report = run(EvalTask.CEVAL, new PromptOptions(false, true, false, true, Style.ORIGINAL, ""), 0);
 
         assertThat(report.tasks()).extracting(TaskScore::name).containsExactly("ceval_law");
         JsonNode ids = JSON.readTree(report.results().toFile())
@@ -119,7 +119,7 @@ class LetterExamRunTest {
         write("test/law_test.csv", "id,question,A,B,C,D\n0,水,1,2,3,4\n1,火,1,2,3,4\n");
         write("test/logic_test.csv", "id,question,A,B,C,D\n0,木,1,2,3,4\n");
         for (boolean letters : new boolean[] {true, false}) {
-            Asking asking = new Asking(false, letters, false, true, Style.ORIGINAL, "test");
+            PromptOptions asking = new PromptOptions(false, letters, false, true, Style.ORIGINAL, "test");
 
             ScoreReport report = run(EvalTask.CEVAL, asking, 0);
 

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.tokens.Tokenizer;
 import org.steelworks.eval.fixture.SpacedTokenizer;
 import org.steelworks.eval.fixture.TinyModel;
+import org.steelworks.text.tokens.Tokenizer;
 
 class LetterTokensTest {
     private static final String PROMPT = "题目：水\n答案是：";

@@ -12,9 +12,9 @@ import java.util.HexFormat;
 import java.util.List;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.eval.fixture.TinyModel;
 
 /**

@@ -237,9 +237,9 @@ class PythonSandboxTest {
             Files.createDirectories(file.getParent());
             Files.writeString(file, setting.getValue() + "\n");
 
-            assertThat(CageAdvice.here(kernel))
+            assertThat(SandboxAdvice.here(kernel))
                     .contains("sysctl -w " + setting.getKey().replace('/', '.') + "=");
         }
-        assertThat(CageAdvice.here(folder)).contains("in a container");
+        assertThat(SandboxAdvice.here(folder)).contains("in a container");
     }
 }

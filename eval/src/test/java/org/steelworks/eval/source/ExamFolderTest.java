@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.fixture.TinyExam;
 import org.steelworks.eval.task.ChoiceExam;
-import org.steelworks.eval.task.ChoiceItem;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 class ExamFolderTest {
     private static final String HEADER = ",Question,A,B,C,D,Answer\n";

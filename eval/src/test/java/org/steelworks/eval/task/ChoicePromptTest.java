@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 class ChoicePromptTest {
     private static final ChoiceItem QUESTION = new ChoiceItem("q", "天上有什么？", List.of("云", "鱼", "树", "石"), 0);

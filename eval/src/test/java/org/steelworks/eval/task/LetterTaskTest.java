@@ -6,6 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** Prompts against those that lm-eval 0.4.13 and Steel-LLM's evaluation make of the same invented questions. */
 class LetterTaskTest {

@@ -12,10 +12,10 @@ import java.util.stream.Stream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.network.AttentionCache;
-import org.steelworks.gpu.network.ComputeCancelled;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
@@ -28,9 +28,9 @@ public final class BatchGenerator implements AutoCloseable {
     private final DeviceVectors weights;
     private final ModelSpec spec;
     private final int rows;
-    private final PromptReader reader;
-    private final Deque<Writing> reading = new ArrayDeque<>();
-    private final Deque<Writing> writing = new ArrayDeque<>();
+    private final Prefill reader;
+    private final Deque<DecodeState> reading = new ArrayDeque<>();
+    private final Deque<DecodeState> writing = new ArrayDeque<>();
     private final ByteBuffer stepLogits;
     private final ByteBuffer promptLogits;
 
@@ -46,7 +46,7 @@ public final class BatchGenerator implements AutoCloseable {
         this.weights = weights;
         this.spec = decoder.table().spec();
         this.rows = rows;
-        this.reader = new PromptReader(decoder, weights, remembered);
+        this.reader = new Prefill(decoder, weights, remembered);
         this.stepLogits = AlignedBuffers.allocate(DType.F32, (long) rows * spec.vocabSize());
         this.promptLogits = AlignedBuffers.allocate(DType.F32, spec.vocabSize());
     }
@@ -58,7 +58,7 @@ public final class BatchGenerator implements AutoCloseable {
 
     /** Bytes that a text takes while it is written. */
     public static long bytes(ModelSpec spec, int promptLength, int wanted) {
-        return AttentionCache.bytes(spec, promptLength + Math.max(0, room(spec, promptLength, wanted) - 1));
+        return KvCache.bytes(spec, promptLength + Math.max(0, room(spec, promptLength, wanted) - 1));
     }
 
     /** Takes a text in; {@link #advance} writes it. */
@@ -68,9 +68,9 @@ public final class BatchGenerator implements AutoCloseable {
                     + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
         }
         int room = room(spec, prompt.length, request.maxNewTokens());
-        AttentionCache cache = decoder.cache(prompt.length + Math.max(0, room - 1));
-        Reading text = new Reading(prompt, cache, request.promptAlternatives());
-        reading.add(new Writing(room, text, request, listener, cancelled));
+        KvCache cache = decoder.cache(prompt.length + Math.max(0, room - 1));
+        SequenceState text = new SequenceState(prompt, cache, request.promptAlternatives());
+        reading.add(new DecodeState(room, text, request, listener, cancelled));
     }
 
     /** Texts that are not finished. */
@@ -80,13 +80,13 @@ public final class BatchGenerator implements AutoCloseable {
 
     /** One round. */
     public void advance() {
-        Writing next = reading.poll();
+        DecodeState next = reading.poll();
         if (next != null && stillWanted(next)) {
             readOn(next);
         }
-        List<Writing> turn = new ArrayList<>();
+        List<DecodeState> turn = new ArrayList<>();
         while (turn.size() < rows && !writing.isEmpty()) {
-            Writing text = writing.poll();
+            DecodeState text = writing.poll();
             if (stillWanted(text)) {
                 turn.add(text);
             }
@@ -96,7 +96,7 @@ public final class BatchGenerator implements AutoCloseable {
         }
     }
 
-    private boolean stillWanted(Writing text) {
+    private boolean stillWanted(DecodeState text) {
         if (text.cancelled.getAsBoolean()) {
             fail(text, new ComputeCancelled("the next token"));
             return false;
@@ -104,12 +104,12 @@ public final class BatchGenerator implements AutoCloseable {
         return true;
     }
 
-    private void readOn(Writing text) {
+    private void readOn(DecodeState text) {
         try {
-            List<Reading> active = Stream.concat(writing.stream(), reading.stream())
+            List<SequenceState> active = Stream.concat(writing.stream(), reading.stream())
                     .map(other -> other.reading)
                     .toList();
-            PromptReader.Read read = reader.next(text.reading, active, text.cancelled);
+            Prefill.Read read = reader.next(text.reading, active, text.cancelled);
             if (read == null) {
                 reading.add(text);
                 return;
@@ -123,7 +123,7 @@ public final class BatchGenerator implements AutoCloseable {
     }
 
     /** The prompt is read: its scores are told, and its last position says the first token. */
-    private void begun(Writing text, DeviceTensor last, List<Alternatives> scores) {
+    private void begun(DecodeState text, DeviceTensor last, List<TopLogProbs> scores) {
         if (!scores.isEmpty()) {
             text.listener.onPrompt(scores.subList(1, scores.size()));
         }
@@ -135,10 +135,9 @@ public final class BatchGenerator implements AutoCloseable {
         chosen(text, row(promptLogits, 0));
     }
 
-    private void step(List<Writing> turn) {
-        int[] ids = turn.stream().mapToInt(Writing::last).toArray();
-        List<AttentionCache> caches =
-                turn.stream().map(text -> text.reading.cache).toList();
+    private void step(List<DecodeState> turn) {
+        int[] ids = turn.stream().mapToInt(DecodeState::last).toArray();
+        List<KvCache> caches = turn.stream().map(text -> text.reading.cache).toList();
         try {
             decoder.step(ids, weights, caches, rows, stepLogits, () -> false);
         } catch (RuntimeException e) {
@@ -146,7 +145,7 @@ public final class BatchGenerator implements AutoCloseable {
             return;
         }
         for (int i = 0; i < turn.size(); i++) {
-            Writing text = turn.get(i);
+            DecodeState text = turn.get(i);
             try {
                 chosen(text, row(stepLogits, i));
             } catch (RuntimeException e) {
@@ -162,7 +161,7 @@ public final class BatchGenerator implements AutoCloseable {
         return values;
     }
 
-    private void chosen(Writing text, float[] logits) {
+    private void chosen(DecodeState text, float[] logits) {
         Optional<Completion.End> end = text.choose(logits);
         if (end.isPresent()) {
             end(text, end.get());
@@ -171,12 +170,12 @@ public final class BatchGenerator implements AutoCloseable {
         }
     }
 
-    private void end(Writing text, Completion.End end) {
+    private void end(DecodeState text, Completion.End end) {
         text.listener.onEnd(end);
         reader.keep(text.reading);
     }
 
-    private static void fail(Writing text, RuntimeException cause) {
+    private static void fail(DecodeState text, RuntimeException cause) {
         text.reading.close();
         text.listener.onFailure(cause);
     }
@@ -184,7 +183,7 @@ public final class BatchGenerator implements AutoCloseable {
     /** Ends all texts. */
     @Override
     public void close() {
-        for (Deque<Writing> texts : List.of(reading, writing)) {
+        for (Deque<DecodeState> texts : List.of(reading, writing)) {
             while (!texts.isEmpty()) {
                 fail(texts.poll(), new ComputeCancelled("the end of the generator"));
             }

@@ -16,7 +16,7 @@ public record Completion(List<Token> tokens, End end) {
      * @param id vocabulary id
      * @param alternatives what the model thought of it; empty unless asked for
      */
-    public record Token(int id, Optional<Alternatives> alternatives) {}
+    public record Token(int id, Optional<TopLogProbs> alternatives) {}
 
     /** Why a completion ended. */
     public enum End {

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.SteelDecoder;
 
 /** Writes one text at a time. A function of weights, prompt and request. Device thread only. */
 public final class Generator {

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.network.AttentionCache;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.model.SteelDecoder;
 
 /**
  * What may follow each of many prompts. Prompts that begin like an earlier one are read from where they differ; the bits are
@@ -19,26 +19,26 @@ public final class PromptLogits implements AutoCloseable {
 
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
-    private final PromptReader reader;
+    private final Prefill reader;
     private final ByteBuffer logits;
 
     public PromptLogits(SteelDecoder decoder, DeviceVectors weights) {
         this.decoder = decoder;
         this.weights = weights;
-        this.reader = new PromptReader(
+        this.reader = new Prefill(
                 decoder,
                 weights,
                 KEPT
-                        * AttentionCache.bytes(
+                        * KvCache.bytes(
                                 decoder.table().spec(), decoder.table().spec().maxPositions()));
         this.logits = AlignedBuffers.allocate(DType.F32, decoder.table().spec().vocabSize());
     }
 
     /** Logits of the token that follows {@code ids}, one per vocabulary id. */
     public float[] next(int[] ids, BooleanSupplier cancelled) {
-        Reading text = new Reading(ids, decoder.cache(ids.length), -1);
+        SequenceState text = new SequenceState(ids, decoder.cache(ids.length), -1);
         try {
-            PromptReader.Read read = null;
+            Prefill.Read read = null;
             while (read == null) {
                 read = reader.next(text, List.of(), cancelled);
             }

@@ -9,7 +9,7 @@ public interface WritingListener {
      *
      * @param scores one per token but the first
      */
-    default void onPrompt(List<Alternatives> scores) {}
+    default void onPrompt(List<TopLogProbs> scores) {}
 
     /** A token was written. Gives whether more are wanted. */
     boolean onToken(Completion.Token token);

@@ -12,9 +12,9 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.core.tensor.Shape;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.objective.AnswerObjective;
-import org.steelworks.gpu.objective.PairObjective;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.objective.DpoLoss;
+import org.steelworks.gpu.objective.GrpoLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 
 /**
@@ -66,11 +66,11 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
             TokenObjective.Seen seen = reference.apply(batch);
             double[] sums =
                     IntStream.range(0, seen.rows()).mapToDouble(seen::sum).toArray();
-            return new PairObjective(objective.dpo(), sums);
+            return new DpoLoss(objective.dpo(), sums);
         }
         float[] other =
                 objective.grpo().kl() == 0 ? null : reference.apply(batch).logProbs();
-        return new AnswerObjective(objective.grpo(), advantages, before, other);
+        return new GrpoLoss(objective.grpo(), advantages, before, other);
     }
 
     /** Sums over the learnt tokens of each given row, fp32 [B], named {@code logps}. */

@@ -17,7 +17,7 @@ public final class StepFigures {
         if (objective == null || objective.grpo() == null || sums.isEmpty()) {
             return null;
         }
-        int first = AnswerObjective.Figure.DIGEST.ordinal();
+        int first = GrpoLoss.Figure.DIGEST.ordinal();
         return AnswerDigest.of(sums.subList(first, first + AnswerDigest.WORDS));
     }
 
@@ -36,31 +36,31 @@ public final class StepFigures {
             figures.put("learnt_tokens", sums.get(0));
         }
         if (objective.dpo() != null) {
-            double pairs = sums.get(PairObjective.Figure.PAIRS.ordinal());
-            double chosen = sums.get(PairObjective.Figure.REWARD_CHOSEN.ordinal()) / pairs;
-            double rejected = sums.get(PairObjective.Figure.REWARD_REJECTED.ordinal()) / pairs;
+            double pairs = sums.get(DpoLoss.Figure.PAIRS.ordinal());
+            double chosen = sums.get(DpoLoss.Figure.REWARD_CHOSEN.ordinal()) / pairs;
+            double rejected = sums.get(DpoLoss.Figure.REWARD_REJECTED.ordinal()) / pairs;
             figures.put("reward_chosen", chosen);
             figures.put("reward_rejected", rejected);
             figures.put("reward_margin", chosen - rejected);
-            figures.put("reward_accuracy", sums.get(PairObjective.Figure.ORDERED.ordinal()) / pairs);
-            figures.put("logp_chosen", sums.get(PairObjective.Figure.LOGP_CHOSEN.ordinal()) / pairs);
-            figures.put("logp_rejected", sums.get(PairObjective.Figure.LOGP_REJECTED.ordinal()) / pairs);
+            figures.put("reward_accuracy", sums.get(DpoLoss.Figure.ORDERED.ordinal()) / pairs);
+            figures.put("logp_chosen", sums.get(DpoLoss.Figure.LOGP_CHOSEN.ordinal()) / pairs);
+            figures.put("logp_rejected", sums.get(DpoLoss.Figure.LOGP_REJECTED.ordinal()) / pairs);
         }
         if (objective.grpo() != null) {
-            double answers = sums.get(AnswerObjective.Figure.ANSWERS.ordinal());
-            double prompts = sums.get(AnswerObjective.Figure.PROMPTS.ordinal());
-            double tokens = sums.get(AnswerObjective.Figure.TOKENS.ordinal());
-            figures.put("reward", sums.get(AnswerObjective.Figure.REWARD.ordinal()) / answers);
-            figures.put("reward_std", sums.get(AnswerObjective.Figure.REWARD_STD.ordinal()) / prompts);
-            figures.put("kl", sums.get(AnswerObjective.Figure.KL.ordinal()) / tokens);
-            figures.put("entropy", sums.get(AnswerObjective.Figure.ENTROPY.ordinal()) / tokens);
-            figures.put("clip_share", sums.get(AnswerObjective.Figure.CLIPPED.ordinal()) / tokens);
+            double answers = sums.get(GrpoLoss.Figure.ANSWERS.ordinal());
+            double prompts = sums.get(GrpoLoss.Figure.PROMPTS.ordinal());
+            double tokens = sums.get(GrpoLoss.Figure.TOKENS.ordinal());
+            figures.put("reward", sums.get(GrpoLoss.Figure.REWARD.ordinal()) / answers);
+            figures.put("reward_std", sums.get(GrpoLoss.Figure.REWARD_STD.ordinal()) / prompts);
+            figures.put("kl", sums.get(GrpoLoss.Figure.KL.ordinal()) / tokens);
+            figures.put("entropy", sums.get(GrpoLoss.Figure.ENTROPY.ordinal()) / tokens);
+            figures.put("clip_share", sums.get(GrpoLoss.Figure.CLIPPED.ordinal()) / tokens);
             figures.put("completion_tokens", tokens / answers);
-            figures.put("right", sums.get(AnswerObjective.Figure.RIGHT.ordinal()) / answers);
-            figures.put("wrong", sums.get(AnswerObjective.Figure.WRONG.ordinal()) / answers);
-            figures.put("no_answer", sums.get(AnswerObjective.Figure.NO_ANSWER.ordinal()) / answers);
-            figures.put("cut_off", sums.get(AnswerObjective.Figure.CUT_OFF.ordinal()) / answers);
-            figures.put("equal_groups", sums.get(AnswerObjective.Figure.EQUAL_GROUPS.ordinal()) / prompts);
+            figures.put("right", sums.get(GrpoLoss.Figure.RIGHT.ordinal()) / answers);
+            figures.put("wrong", sums.get(GrpoLoss.Figure.WRONG.ordinal()) / answers);
+            figures.put("no_answer", sums.get(GrpoLoss.Figure.NO_ANSWER.ordinal()) / answers);
+            figures.put("cut_off", sums.get(GrpoLoss.Figure.CUT_OFF.ordinal()) / answers);
+            figures.put("equal_groups", sums.get(GrpoLoss.Figure.EQUAL_GROUPS.ordinal()) / prompts);
         }
         return figures;
     }

@@ -33,7 +33,7 @@ public final class BucketReducer implements AutoCloseable {
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final GradientMean mean;
-    private final PartCrew crew;
+    private final ReduceThreads crew;
     /** Memory for the sum of a part; what a thread needs at a time stays in its second cache. */
     private final ThreadLocal<Deque<ByteBuffer>> spareSums = ThreadLocal.withInitial(ArrayDeque::new);
 
@@ -46,7 +46,7 @@ public final class BucketReducer implements AutoCloseable {
         this.roots = roots;
         this.reduced = reduced;
         this.mean = new GradientMean(tree.leaves());
-        this.crew = new PartCrew(threads);
+        this.crew = new ReduceThreads(threads);
     }
 
     /**

@@ -1,10 +1,10 @@
 package org.steelworks.gpu.train;
 
 import java.util.function.BooleanSupplier;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.GradientTarget;
-import org.steelworks.gpu.network.MicroBatchLoss;
-import org.steelworks.gpu.network.SectionListener;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SectionListener;
 
 /** What a run makes of one micro-batch of its samples: loss and gradient. A function of the samples and the weights. */
 interface LeafWork {

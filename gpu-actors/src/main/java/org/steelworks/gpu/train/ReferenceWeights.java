@@ -14,8 +14,8 @@ import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.CommonBuffer;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.FlatVectors;
 

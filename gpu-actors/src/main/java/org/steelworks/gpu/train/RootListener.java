@@ -14,6 +14,6 @@ public interface RootListener {
      */
     void onRoot(LeafTree.Node root, int section);
 
-    /** See {@link org.steelworks.gpu.network.SectionListener#beforeForward}. */
+    /** See {@link org.steelworks.gpu.model.SectionListener#beforeForward}. */
     default void beforeForward(int section) {}
 }

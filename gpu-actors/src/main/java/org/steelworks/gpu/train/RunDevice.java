@@ -20,7 +20,7 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reward.Judge;
+import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.LeafSums;
@@ -29,10 +29,10 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.FingerprintItems;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.FingerprintItems;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.DecayPlan;
@@ -71,12 +71,12 @@ public final class RunDevice implements AutoCloseable {
     /** The weights that the run began with, where each step compares with theirs; else null. */
     private ReferenceWeights reference;
     /** Where the run learns from pairs; else null. */
-    private PairWork pairs;
+    private DpoWork pairs;
 
     /** Null where the model writes no answers. */
-    private AnswerWork answers;
+    private GrpoWork answers;
 
-    private final Judge judge;
+    private final RewardFunction judge;
     private volatile AnswerListener listener = AnswerListener.NONE;
 
     private final CausalLmLoss validationLoss;
@@ -91,7 +91,7 @@ public final class RunDevice implements AutoCloseable {
      * @throws DeviceMissingException when there is no such device here
      */
     public static RunDevice open(
-            KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, Judge judge) {
+            KernelLibrary host, RunSetup setup, StateSource source, BufferSource gradients, RewardFunction judge) {
         Placement placement = Placement.of(setup.train().device());
         if (placement == host.memory().placement()) {
             return new RunDevice(host, host, setup, source, gradients, judge);
@@ -121,7 +121,7 @@ public final class RunDevice implements AutoCloseable {
             RunSetup setup,
             StateSource source,
             BufferSource gradients,
-            Judge judge) {
+            RewardFunction judge) {
         TrainSpec train = setup.train();
         ParameterTable table = ParameterTable.of(setup.model());
         BucketPlan buckets = BucketPlan.of(table);
@@ -159,10 +159,10 @@ public final class RunDevice implements AutoCloseable {
                 setup.objective().needsStart() ? new ReferenceWeights(decoder, memory.computeWeights(), common) : null;
         Supplier<DeviceVectors> start = reference == null ? null : reference::weights;
         if (setup.objective().dpo() != null) {
-            this.pairs = new PairWork(decoder, setup, start);
+            this.pairs = new DpoWork(decoder, setup, start);
             return pairs;
         }
-        this.answers = new AnswerWork(decoder, setup, judge, start, prompt -> listener.answered(prompt));
+        this.answers = new GrpoWork(decoder, setup, judge, start, prompt -> listener.answered(prompt));
         return answers;
     }
 

@@ -2,12 +2,12 @@ package org.steelworks.gpu.train;
 
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.GradientTarget;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.network.MicroBatchLoss;
-import org.steelworks.gpu.network.SectionListener;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 
 /** The next token: of plain text, or of what is learnt of examples. */

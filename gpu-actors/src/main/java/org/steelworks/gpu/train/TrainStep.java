@@ -13,7 +13,7 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.step.OutcomeRule;
 import org.steelworks.core.step.Prepared;
-import org.steelworks.core.step.StepScience;
+import org.steelworks.core.step.StepSpec;
 import org.steelworks.gpu.reduce.BucketReducer;
 
 /**
@@ -22,11 +22,11 @@ import org.steelworks.gpu.reduce.BucketReducer;
  */
 public final class TrainStep {
     private final RunDevice device;
-    private final StepScience science;
+    private final StepSpec science;
     private final OutcomeRule outcomes;
     private final int[] buckets;
 
-    public TrainStep(RunDevice device, StepScience science) {
+    public TrainStep(RunDevice device, StepSpec science) {
         this.device = device;
         this.science = science;
         this.outcomes = new OutcomeRule(science);

@@ -49,11 +49,11 @@ import org.steelworks.core.step.StepPort;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.gpu.network.ComputeCancelled;
+import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.train.RootListener;
 import org.steelworks.gpu.train.RunDevice;
-import org.steelworks.gpu.train.RunScience;
+import org.steelworks.gpu.train.StepSpecs;
 
 /**
  * A worker's part in one run: the step machine with a real device and the data plane. Agent thread only; what the device
@@ -77,7 +77,7 @@ final class StepEngine implements StepPort {
     private final RunDevice work;
     private final SnapshotWriter snapshots;
     private final Consumer<Runnable> agent;
-    private final RunVoice voice;
+    private final CoordinatorLink voice;
     private final Consumer<Throwable> fatal;
     private final double peakFlops;
     private final StepMachine machine;
@@ -113,7 +113,7 @@ final class StepEngine implements StepPort {
             RunDevice work,
             SnapshotWriter snapshots,
             Consumer<Runnable> agent,
-            RunVoice voice,
+            CoordinatorLink voice,
             Consumer<Throwable> fatal,
             double peakFlops) {
         this.setup = setup;
@@ -132,7 +132,7 @@ final class StepEngine implements StepPort {
         this.sections = work.memory().buckets().bySection(work.memory().table());
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine = new StepMachine(
-                self, RunScience.of(setup, work.memory().buckets().size()), this);
+                self, StepSpecs.of(setup, work.memory().buckets().size()), this);
         work.listen(prompt -> voice.say(new WorkerProtocol.Answered(setup.run(), self, prompt.within(MOST_TEXT))));
     }
 

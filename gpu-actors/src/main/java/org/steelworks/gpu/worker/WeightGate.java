@@ -3,7 +3,7 @@ package org.steelworks.gpu.worker;
 import java.util.BitSet;
 import java.util.List;
 import org.steelworks.core.bucket.Bucket;
-import org.steelworks.gpu.network.ComputeCancelled;
+import org.steelworks.gpu.model.ComputeCancelled;
 
 /**
  * Lets one step's computation begin while weights of buckets that this member does not hold are still arriving: the device

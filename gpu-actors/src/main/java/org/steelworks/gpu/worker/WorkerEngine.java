@@ -30,7 +30,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.MemoryRule;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
@@ -50,7 +50,7 @@ public final class WorkerEngine implements AutoCloseable {
 
     private final WorkerSettings settings;
     private final WorkerParts parts;
-    private final RunVoice voice;
+    private final CoordinatorLink voice;
     private final Consumer<Throwable> fatal;
     private final DeviceThread device;
     private final KernelLibrary library;
@@ -73,7 +73,7 @@ public final class WorkerEngine implements AutoCloseable {
             AeronSettings aeron,
             Path driverFolder,
             WorkerParts parts,
-            RunVoice voice,
+            CoordinatorLink voice,
             Consumer<Throwable> fatal) {
         this.settings = settings;
         this.parts = parts;

@@ -1,7 +1,7 @@
 package org.steelworks.gpu.worker;
 
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reward.Judge;
+import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
@@ -11,7 +11,7 @@ public interface WorkerParts {
     StateSource source(RunSetup setup);
 
     /** What judges the answers of a run; null for runs that write none. */
-    Judge judge(RunSetup setup);
+    RewardFunction judge(RunSetup setup);
 
     /** Where a run's snapshots go; {@code member} names this worker's file. */
     SnapshotSink sink(RunSetup setup, String member);

@@ -16,9 +16,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.network.ComputeCancelled;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.SteelDecoder;
 
 class BatchGeneratorTest {
     private static final int ROWS = 4;
@@ -27,13 +27,13 @@ class BatchGeneratorTest {
     /** What is heard of one text. */
     private static class Heard implements WritingListener {
         private final List<String> bits = new ArrayList<>();
-        private final List<Alternatives> prompt = new ArrayList<>();
+        private final List<TopLogProbs> prompt = new ArrayList<>();
         private final List<Integer> ids = new ArrayList<>();
         private Completion.End end;
         private RuntimeException failure;
 
         @Override
-        public void onPrompt(List<Alternatives> scores) {
+        public void onPrompt(List<TopLogProbs> scores) {
             prompt.addAll(scores);
             scores.forEach(score -> bits.add(bits(score)));
         }
@@ -45,7 +45,7 @@ class BatchGeneratorTest {
             return true;
         }
 
-        private static String bits(Alternatives score) {
+        private static String bits(TopLogProbs score) {
             return score.logProb() + Arrays.toString(score.ids()) + Arrays.toString(score.logProbs());
         }
 
@@ -156,7 +156,7 @@ class BatchGeneratorTest {
                             scores.logProbs(List.of(prompt), () -> false).get(0);
                     assertThat(heard.get(i).prompt).hasSize(prompt.length - 1);
                     for (int t = 0; t < expected.length; t++) {
-                        Alternatives score = heard.get(i).prompt.get(t);
+                        TopLogProbs score = heard.get(i).prompt.get(t);
                         // other shapes of the same products: the goldens' noise of logits is below 1e-4
                         assertThat(score.logProb()).isCloseTo(expected[t], within(1e-4));
                         assertThat(score.logProbs()[0]).isGreaterThanOrEqualTo(score.logProb());

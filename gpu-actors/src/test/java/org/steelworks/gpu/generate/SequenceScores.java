@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.SteelDecoder;
 
 /**
  * What a model thinks of given tokens, by one pass over whole sequences without a cache: what reading in chunks is compared with.

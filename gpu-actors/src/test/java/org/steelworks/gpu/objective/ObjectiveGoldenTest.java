@@ -19,12 +19,12 @@ import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.GradientTarget;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.network.MicroBatchLoss;
-import org.steelworks.gpu.network.SectionListener;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** Losses, log-probabilities and gradients that PyTorch gives for the same models and rows; tolerances as measured there. */
@@ -112,10 +112,10 @@ class ObjectiveGoldenTest {
                 for (int row = 0; row < order.length; row++) {
                     assertThat(seen.sum(row)).isCloseTo(before[row], within(2e-4));
                 }
-                MicroBatchLoss loss = learn(decoder, batch, new PairObjective(dpo(0.1, 0), before), gradient, 3);
+                MicroBatchLoss loss = learn(decoder, batch, new DpoLoss(dpo(0.1, 0), before), gradient, 3);
                 assertThat(loss.targets()).isEqualTo(3);
                 assertThat(loss.sum() / 3).isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[PairObjective.Figure.ORDERED.ordinal()] / 3)
+                assertThat(loss.figures()[DpoLoss.Figure.ORDERED.ordinal()] / 3)
                         .isCloseTo(expected.path("accuracy").asDouble(), within(1e-6));
                 checkGradients(gradient, expected.path("grad"), 1e-4);
             }
@@ -129,7 +129,7 @@ class ObjectiveGoldenTest {
         expected.path("loss_for_other_settings").fields().forEachRemaining(setting -> {
             String[] words = setting.getKey().split("_");
             ObjectiveSpec.Dpo asked = dpo(Double.parseDouble(words[1]), words.length > 2 ? 0.1 : 0);
-            assertThat(new PairObjective(asked, before).weigh(seen).loss() / 3)
+            assertThat(new DpoLoss(asked, before).weigh(seen).loss() / 3)
                     .as(setting.getKey())
                     .isCloseTo(setting.getValue().asDouble(), within(1e-5));
         });
@@ -157,12 +157,12 @@ class ObjectiveGoldenTest {
         float[] before = GoldenFiles.floats(golden.get("obj.old_logp"));
         float[] reference = GoldenFiles.floats(golden.get("obj.ref_logp"));
 
-        TokenObjective.Weighed found = new AnswerObjective(settings, advantages, before, reference)
+        TokenObjective.Weighed found = new GrpoLoss(settings, advantages, before, reference)
                 .weigh(new TokenObjective.Seen(8, 11, learnt, now, new float[now.length]));
 
         assertThat(found.loss() / found.counted())
                 .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-        TokenObjective.Weighed byAnswer = new AnswerObjective(
+        TokenObjective.Weighed byAnswer = new GrpoLoss(
                         grpo(settings.clip(), settings.kl(), 0, ObjectiveSpec.Mean.SEQUENCE),
                         advantages,
                         before,
@@ -170,7 +170,7 @@ class ObjectiveGoldenTest {
                 .weigh(new TokenObjective.Seen(8, 11, learnt, now, new float[now.length]));
         assertThat(byAnswer.loss() / byAnswer.counted())
                 .isCloseTo(expected.path("loss_seq_mean_of_token_means").asDouble(), within(1e-5));
-        assertThat(found.figures()[AnswerObjective.Figure.CLIPPED.ordinal()] / found.counted())
+        assertThat(found.figures()[GrpoLoss.Figure.CLIPPED.ordinal()] / found.counted())
                 .isCloseTo(expected.path("pg_clipfrac").asDouble(), within(1e-6));
         float[] slopes = GoldenFiles.floats(golden.get("obj." + setting + ".dloss_dlogp"));
         for (int i = 0; i < slopes.length; i++) {
@@ -218,12 +218,12 @@ class ObjectiveGoldenTest {
                 MicroBatchLoss loss = learn(
                         decoder,
                         MicroBatch.of(ids, targets, 4),
-                        new AnswerObjective(settings, advantages, before, reference),
+                        new GrpoLoss(settings, advantages, before, reference),
                         gradient,
                         tokens);
                 assertThat(loss.sum() / loss.targets())
                         .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-                assertThat(loss.figures()[AnswerObjective.Figure.ENTROPY.ordinal()] / tokens)
+                assertThat(loss.figures()[GrpoLoss.Figure.ENTROPY.ordinal()] / tokens)
                         .isCloseTo(expected.path("entropy").asDouble(), within(1e-4));
                 JsonNode norms = expected.has("grad") ? expected.path("grad") : renamed(expected);
                 checkGradients(gradient, norms, 2e-4);

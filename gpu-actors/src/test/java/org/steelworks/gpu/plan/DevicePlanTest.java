@@ -8,8 +8,8 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.SteelDecoder;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.tensor.Placement;
 

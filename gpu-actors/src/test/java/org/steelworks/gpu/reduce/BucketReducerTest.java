@@ -122,7 +122,7 @@ class BucketReducerTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 5})
     void everyPartIsDoneOnceAndFollowedInOrder(int threads) {
-        try (PartCrew crew = new PartCrew(threads)) {
+        try (ReduceThreads crew = new ReduceThreads(threads)) {
             for (int parts : new int[] {0, 1, 2, 100}) {
                 AtomicIntegerArray done = new AtomicIntegerArray(parts);
                 List<Integer> order = new ArrayList<>();
@@ -137,7 +137,7 @@ class BucketReducerTest {
 
     @Test
     void whatAPartThrowsComesOutAfterTheOthersHaveEnded() {
-        try (PartCrew crew = new PartCrew(4)) {
+        try (ReduceThreads crew = new ReduceThreads(4)) {
             for (int bad = 0; bad < 50; bad++) {
                 int part = bad;
                 AtomicIntegerArray at = new AtomicIntegerArray(1);

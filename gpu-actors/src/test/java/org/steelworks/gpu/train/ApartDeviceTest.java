@@ -82,7 +82,7 @@ class ApartDeviceTest {
         List<Object> told = new ArrayList<>();
         try (RunDevice device = new RunDevice(host, compute, setup, initial(setup), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
-                    device, RunScience.of(setup, device.memory().buckets().size()));
+                    device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
             told.add(device.validationLoss(blocks(setup, -1, 0, MICRO_BATCH), () -> false));
             for (int step = 0; step < STEPS; step++) {

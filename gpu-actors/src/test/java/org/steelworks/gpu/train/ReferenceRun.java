@@ -78,7 +78,7 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     void train(KernelLibrary library, Watcher watcher) throws InterruptedException, IOException {
         try (RunDevice device = RunDevice.open(library, setup, initial(), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
-                    device, RunScience.of(setup, device.memory().buckets().size()));
+                    device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
             int leaf = setup.train().leafSequences() * (setup.sequenceLength() + 1);
             int leaves = setup.train().leaves();

@@ -28,14 +28,14 @@ import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelSource;
-import org.steelworks.gpu.network.AttentionCache;
-import org.steelworks.gpu.network.DeviceVectors;
-import org.steelworks.gpu.network.FingerprintItems;
-import org.steelworks.gpu.network.GradientTarget;
-import org.steelworks.gpu.network.MicroBatch;
-import org.steelworks.gpu.network.SectionListener;
-import org.steelworks.gpu.network.SteelDecoder;
-import org.steelworks.gpu.network.TrainingKernels;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.FingerprintItems;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.model.TrainingKernels;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
@@ -139,8 +139,8 @@ class SameResultsTest {
         try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 3));
                 DeviceVectors sums = decoder.mirror(gradient);
-                AttentionCache one = decoder.cache(8);
-                AttentionCache other = decoder.cache(8)) {
+                KvCache one = decoder.cache(8);
+                KvCache other = decoder.cache(8)) {
             decoder.forwardBackward(
                     MicroBatch.ofRows(tokens, 2),
                     weights,

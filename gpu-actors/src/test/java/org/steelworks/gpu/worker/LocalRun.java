@@ -33,7 +33,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.core.reward.Judge;
+import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -324,7 +324,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
 
         @Override
-        public Judge judge(RunSetup setup) {
+        public RewardFunction judge(RunSetup setup) {
             return null;
         }
 

@@ -14,7 +14,7 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.network.ComputeCancelled;
+import org.steelworks.gpu.model.ComputeCancelled;
 
 class WeightGateTest {
     private final ParameterTable table = TinyModels.table("raw_raw_gqa2");

@@ -2,8 +2,14 @@ package org.steelworks.ops.cli;
 
 import java.io.PrintWriter;
 import java.util.Arrays;
-import org.steelworks.ops.prepare.LocalPrepare;
-import org.steelworks.ops.process.ProcessLimits;
+import org.steelworks.ops.cli.cluster.VersionCommand;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.FailureMessage;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.Streams;
+import org.steelworks.ops.jobs.prepare.LocalPrepare;
+import org.steelworks.ops.node.process.ProcessLimits;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

@@ -20,10 +20,10 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.steelworks.ops.join.Authority;
-import org.steelworks.ops.join.JobStorage;
-import org.steelworks.ops.join.JoinBundle;
-import org.steelworks.ops.process.WorkerProcesses;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JobStorage;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
  * A cluster on the machines of a lab, the first of which has its jobs and its dashboard; or the first ones, which have a database in

@@ -7,16 +7,16 @@ import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
-import org.steelworks.gpu.generate.Alternatives;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.WritingListener;
 
 /** All texts that one request asks for, from the moment they are wanted. */
 final class Answer {
     private final ServedModel model;
-    private final WritingOrder order;
+    private final GenerationRequest order;
     private final Set<Integer> stops;
     private final BooleanSupplier gone;
     private final List<Choice> choices = new ArrayList<>();
@@ -28,7 +28,7 @@ final class Answer {
      * @param stops tokens that end a text
      * @param gone whether nobody waits for it any more
      */
-    Answer(ServedModel model, WritingOrder order, Set<Integer> stops, BooleanSupplier gone) {
+    Answer(ServedModel model, GenerationRequest order, Set<Integer> stops, BooleanSupplier gone) {
         this.model = model;
         this.order = order;
         this.stops = stops;
@@ -109,7 +109,7 @@ final class Answer {
     /** Puts the scored prompt in front of what is written. */
     private record Echoing(Choice choice, int[] prompt) implements WritingListener {
         @Override
-        public void onPrompt(List<Alternatives> scores) {
+        public void onPrompt(List<TopLogProbs> scores) {
             choice.echo(prompt, scores);
         }
 

@@ -1,8 +1,8 @@
 package org.steelworks.ops.serve;
 
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.SharedGenerator;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.SharedGenerator;
 
 /** How much memory the KV caches of a served model get, and the context length that follows. Pure. */
 final class CacheRule {

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import org.steelworks.gpu.generate.Alternatives;
+import org.steelworks.gpu.generate.TopLogProbs;
 
 /** Answers of {@code /v1/chat/completions}. */
 final class ChatFormat implements AnswerFormat {
@@ -90,7 +90,7 @@ final class ChatFormat implements AnswerFormat {
         }
         ArrayNode content = choice.putObject("logprobs").putArray("content");
         for (WrittenToken token : tokens) {
-            Alternatives thought = token.thought().orElseThrow();
+            TopLogProbs thought = token.thought().orElseThrow();
             ObjectNode entry = token(content.addObject(), token.id(), thought.logProb());
             ArrayNode others = entry.putArray("top_logprobs");
             for (int i = 0; i < thought.ids().length; i++) {

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.model.TokenText;
-import org.steelworks.gpu.generate.Alternatives;
+import org.steelworks.eval.inference.TokenText;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** One answer while it is written: from tokens to text, up to its end. Used by one thread at a time. */
 final class Choice implements WritingListener {
@@ -67,7 +67,7 @@ final class Choice implements WritingListener {
      *
      * @param scores of each token but the first; empty where nobody asked
      */
-    void echo(int[] prompt, List<Alternatives> scores) {
+    void echo(int[] prompt, List<TopLogProbs> scores) {
         TokenText spelled = new TokenText(tokenizer, false);
         int bos = tokenizer.promptStartIn(prompt);
         StringBuilder all = new StringBuilder();

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import org.steelworks.gpu.generate.Alternatives;
+import org.steelworks.gpu.generate.TopLogProbs;
 
 /** Answers of {@code /v1/completions}. */
 final class CompletionFormat implements AnswerFormat {
@@ -91,14 +91,14 @@ final class CompletionFormat implements AnswerFormat {
                 others.addNull();
                 continue;
             }
-            Alternatives thought = token.thought().get();
+            TopLogProbs thought = token.thought().get();
             chosen.add(Math.max(LEAST, thought.logProb()));
             others.add(others(token.id(), thought));
         }
     }
 
     /** By name, the most likely first; the token itself is always among them. Tokens of one name keep names of their own. */
-    private ObjectNode others(int id, Alternatives thought) {
+    private ObjectNode others(int id, TopLogProbs thought) {
         ObjectNode named = JsonNodeFactory.instance.objectNode();
         boolean listed = false;
         for (int i = 0; i < thought.ids().length; i++) {

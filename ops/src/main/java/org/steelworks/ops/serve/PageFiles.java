@@ -11,7 +11,7 @@ import org.apache.pekko.http.javadsl.model.HttpCharsets;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.steelworks.ops.http.Answers;
+import org.steelworks.ops.node.http.Answers;
 
 /** The chat page's files. A browser takes nothing from elsewhere for them. */
 final class PageFiles {

@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.steelworks.data.chat.ChatMessage;
+import org.steelworks.text.chat.ChatMessage;
 
 /** Reads what clients ask for. Whatever is wrong with it is named, before anything is written. */
 final class Requests {
@@ -18,8 +18,8 @@ final class Requests {
     private Requests() {}
 
     /** The body of {@code /v1/completions}. */
-    static WritingOrder completion(Fields fields, ServedModel model) {
-        Wishes wishes = Wishes.of(fields, model.vocabulary());
+    static GenerationRequest completion(Fields fields, ServedModel model) {
+        SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
         int alternatives = fields.whole("logprobs", 0, MOST_ALTERNATIVES)
                 .map(Long::intValue)
                 .orElse(-1);
@@ -36,15 +36,15 @@ final class Requests {
         List<Integer> rooms = prompts.stream()
                 .map(prompt -> RoomRule.of(prompt.length, model.longest(), most, "prompt"))
                 .toList();
-        return new WritingOrder(prompts, wishes, alternatives, echo, rooms, false);
+        return new GenerationRequest(prompts, wishes, alternatives, echo, rooms, false);
     }
 
     /** The body of {@code /v1/chat/completions}. */
-    static WritingOrder chat(Fields fields, ServedModel model) {
+    static GenerationRequest chat(Fields fields, ServedModel model) {
         if (!model.noChat().isEmpty()) {
             throw ApiError.invalid("model", "this model has no chat, only /v1/completions: " + model.noChat());
         }
-        Wishes wishes = Wishes.of(fields, model.vocabulary());
+        SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
         boolean thoughts = fields.flag("logprobs");
         int alternatives = fields.whole("top_logprobs", 0, MOST_ALTERNATIVES)
                 .map(Long::intValue)
@@ -62,7 +62,7 @@ final class Requests {
                 .refuseOthers();
         int[] prompt = model.prompt(messages);
         int room = RoomRule.of(prompt.length, model.longest(), wishes.mostTokens(), "messages");
-        return new WritingOrder(List.of(prompt), wishes, thoughts ? alternatives : -1, false, List.of(room), true);
+        return new GenerationRequest(List.of(prompt), wishes, thoughts ? alternatives : -1, false, List.of(room), true);
     }
 
     private static List<int[]> prompts(Fields fields, ServedModel model) {

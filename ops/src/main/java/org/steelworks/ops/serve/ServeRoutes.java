@@ -14,10 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.steelworks.data.tokens.ChatTemplateText;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.model.GenerationDefaults;
-import org.steelworks.ops.http.Answers;
+import org.steelworks.eval.inference.GenerationDefaults;
+import org.steelworks.ops.node.http.Answers;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** What the server answers at each of its places, once a request is let in. */
 final class ServeRoutes {
@@ -34,12 +34,12 @@ final class ServeRoutes {
      */
     record Route(String method, boolean open, Handler handler) {}
 
-    private final ModelShelf shelf;
-    private final Writer writer;
+    private final ModelRegistry shelf;
+    private final CompletionHandler writer;
     private final Clock clock;
     private final long started;
 
-    ServeRoutes(ModelShelf shelf, Writer writer, Clock clock) {
+    ServeRoutes(ModelRegistry shelf, CompletionHandler writer, Clock clock) {
         this.shelf = shelf;
         this.writer = writer;
         this.clock = clock;
@@ -65,8 +65,8 @@ final class ServeRoutes {
         Fields fields = Fields.of(body);
         return shelf.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> writer.write(lease, client, model -> {
-                    WritingOrder order = Requests.completion(fields, model);
-                    return new Writer.Job(
+                    GenerationRequest order = Requests.completion(fields, model);
+                    return new CompletionHandler.Job(
                             order,
                             model.stops(),
                             new CompletionFormat(
@@ -82,8 +82,8 @@ final class ServeRoutes {
         Fields fields = Fields.of(body);
         return shelf.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> writer.write(lease, client, model -> {
-                    WritingOrder order = Requests.chat(fields, model);
-                    return new Writer.Job(
+                    GenerationRequest order = Requests.chat(fields, model);
+                    return new CompletionHandler.Job(
                             order,
                             model.chatStops(),
                             new ChatFormat(

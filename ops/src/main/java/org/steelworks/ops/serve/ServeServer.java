@@ -27,9 +27,9 @@ import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.gpu.network.ComputeCancelled;
-import org.steelworks.ops.http.Answers;
-import org.steelworks.ops.http.HttpServer;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.ops.node.http.Answers;
+import org.steelworks.ops.node.http.HttpServer;
 
 /** The HTTP side: connections, who is let in, and how failures look. */
 final class ServeServer implements AutoCloseable {
@@ -49,27 +49,28 @@ final class ServeServer implements AutoCloseable {
      */
     record Address(String host, int port, boolean loopback, Optional<SSLContext> tls, Optional<String> key) {}
 
-    private final ModelShelf shelf;
+    private final ModelRegistry shelf;
     private final Materializer materializer;
     private final Map<String, ServeRoutes.Route> routes;
-    private final Gate gate;
+    private final RequestAuth gate;
     private final ServeMetrics metrics;
     private final Address address;
     private final OpenAnswers open = new OpenAnswers();
     private final AtomicBoolean closing = new AtomicBoolean();
     private ServerBinding binding;
 
-    private ServeServer(ActorSystem<?> system, Address address, ModelShelf shelf) {
+    private ServeServer(ActorSystem<?> system, Address address, ModelRegistry shelf) {
         this.shelf = shelf;
         this.address = address;
         this.materializer = Materializer.createMaterializer(system);
-        this.gate = new Gate(address.key, address.loopback);
+        this.gate = new RequestAuth(address.key, address.loopback);
         this.metrics = new ServeMetrics(open::count);
-        this.routes = new ServeRoutes(shelf, new Writer(materializer, metrics, open), Clock.systemUTC()).all();
+        this.routes =
+                new ServeRoutes(shelf, new CompletionHandler(materializer, metrics, open), Clock.systemUTC()).all();
     }
 
     /** Begins to listen; fails where the address is not to be had. */
-    static CompletionStage<ServeServer> start(ActorSystem<?> system, Address address, ModelShelf shelf) {
+    static CompletionStage<ServeServer> start(ActorSystem<?> system, Address address, ModelRegistry shelf) {
         ServeServer server = new ServeServer(system, address, shelf);
         ServerBuilder builder =
                 Http.get(system).newServerAt(address.host, address.port).withSettings(HttpServer.discreet(system));

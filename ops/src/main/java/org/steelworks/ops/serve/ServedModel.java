@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.data.chat.ChatMessage;
-import org.steelworks.data.chat.template.RefusedConversation;
-import org.steelworks.data.tokens.ChatTemplateText;
-import org.steelworks.data.tokens.InvalidTokenizer;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.model.ChatPrompt;
-import org.steelworks.eval.model.GenerationDefaults;
-import org.steelworks.eval.model.LanguageModel;
-import org.steelworks.eval.model.ModelDevice;
-import org.steelworks.eval.model.SharedGenerator;
-import org.steelworks.eval.model.TextGenerator;
+import org.steelworks.eval.inference.ChatPrompt;
+import org.steelworks.eval.inference.GenerationDefaults;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.SharedGenerator;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** A loaded model that answers requests. Safe for any thread. */
 final class ServedModel implements AutoCloseable {

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletionException;
 import javax.net.ssl.SSLContext;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.steelworks.eval.model.ModelDevice;
-import org.steelworks.ops.http.HttpSettings;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.node.http.HttpSettings;
 
 /** A running server with its models. */
 public final class Serving implements AutoCloseable {
@@ -39,10 +39,10 @@ public final class Serving implements AutoCloseable {
             int waiting) {}
 
     private final ActorSystem<Void> system;
-    private final ModelShelf shelf;
+    private final ModelRegistry shelf;
     private final ServeServer server;
 
-    private Serving(ActorSystem<Void> system, ModelShelf shelf, ServeServer server) {
+    private Serving(ActorSystem<Void> system, ModelRegistry shelf, ServeServer server) {
         this.system = system;
         this.shelf = shelf;
         this.server = server;
@@ -59,9 +59,9 @@ public final class Serving implements AutoCloseable {
             throw new IllegalArgumentException("--host " + options.host + " is reached from other machines: that takes"
                     + " --tls-key-store with --tls-password-file, and --api-key-file; or serve 127.0.0.1");
         }
-        ModelShelf shelf = new ModelShelf(
+        ModelRegistry shelf = new ModelRegistry(
                 places(options.models, options.tokenizer),
-                new ModelShelf.Settings(options.device, options.memory, options.slots, options.waiting));
+                new ModelRegistry.Settings(options.device, options.memory, options.slots, options.waiting));
         ActorSystem<Void> system = null;
         try {
             shelf.lease(null).toCompletableFuture().join().close();
@@ -89,8 +89,8 @@ public final class Serving implements AutoCloseable {
     }
 
     /** Names are the last parts of paths where none are given. */
-    static List<ModelShelf.Place> places(List<String> models, Path tokenizer) {
-        List<ModelShelf.Place> places = new ArrayList<>();
+    static List<ModelRegistry.Place> places(List<String> models, Path tokenizer) {
+        List<ModelRegistry.Place> places = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String model : models) {
             int equals = model.indexOf('=');
@@ -102,7 +102,7 @@ public final class Serving implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "two models are called " + name + ": give one another name, as in OTHER=" + path);
             }
-            places.add(new ModelShelf.Place(name, path, tokenizer));
+            places.add(new ModelRegistry.Place(name, path, tokenizer));
         }
         return places;
     }

@@ -8,7 +8,7 @@ import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.util.ByteString;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.gpu.network.ComputeCancelled;
+import org.steelworks.gpu.model.ComputeCancelled;
 
 /** Sends an answer while it is written, as server-sent events. */
 final class StreamedAnswer implements Choice.Reader {

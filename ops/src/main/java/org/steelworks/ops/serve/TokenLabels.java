@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Names of single tokens: their text, or their bytes where these are a part of a character. */
 final class TokenLabels {

@@ -18,12 +18,12 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.pekko.dispatch.MailboxType;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.steelworks.core.kryo.KryoSerializer;
-import org.steelworks.core.protocol.WireMessage;
+import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.recipe.ModelConfigReader;
 
 /** The rules of the architecture that a compiler does not check. */
@@ -49,15 +49,16 @@ class ArchitectureTest {
         "org.steelworks.data.clean.map..",
         "org.steelworks.data.clean.filter..",
         "org.steelworks.data.clean.dedup..",
-        "org.steelworks.data.evidence..",
-        "org.steelworks.data.text..",
-        "org.steelworks.data.piece..",
-        "org.steelworks.data.bpe..",
-        "org.steelworks.data.merges..",
-        "org.steelworks.data.chat..",
-        "org.steelworks.data.pack..",
+        "org.steelworks.data.clean.evidence..",
+        "org.steelworks.text",
+        "org.steelworks.text.html..",
+        "org.steelworks.text.piece..",
+        "org.steelworks.text.bpe..",
+        "org.steelworks.text.merges..",
+        "org.steelworks.text.chat..",
+        "org.steelworks.data.shard.format..",
         "org.steelworks.data.order..",
-        "org.steelworks.data.feed..",
+        "org.steelworks.data.plan..",
         "org.steelworks.data.growth..",
         "org.steelworks.gpu.kernel.source..",
         "org.steelworks.gpu.plan..",
@@ -98,7 +99,7 @@ class ArchitectureTest {
 
     @Test
     void allModulesAreLookedAt() {
-        for (String module : List.of("core", "data", "gpu", "checkpoint", "eval", "ops")) {
+        for (String module : List.of("core", "text", "data", "gpu", "checkpoint", "eval", "ops")) {
             assertThat(code.that(resideInAPackage("org.steelworks." + module + "..")))
                     .as(module)
                     .hasSizeGreaterThan(20);
@@ -113,6 +114,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
+                        "org.steelworks.text..",
                         "org.steelworks.data..",
                         "org.steelworks.gpu..",
                         "org.steelworks.checkpoint..",
@@ -121,18 +123,23 @@ class ArchitectureTest {
     }
 
     @Test
-    void dataKnowsCoreAlone() {
-        check(knowsOnly("org.steelworks.data.."));
+    void textKnowsNobody() {
+        check(knowsOnly("org.steelworks.text.."));
+    }
+
+    @Test
+    void dataKnowsCoreAndTextAlone() {
+        check(knowsOnly("org.steelworks.data..", "org.steelworks.core..", "org.steelworks.text.."));
     }
 
     @Test
     void gpuKnowsCoreAlone() {
-        check(knowsOnly("org.steelworks.gpu.."));
+        check(knowsOnly("org.steelworks.gpu..", "org.steelworks.core.."));
     }
 
     @Test
     void checkpointKnowsCoreAlone() {
-        check(knowsOnly("org.steelworks.checkpoint.."));
+        check(knowsOnly("org.steelworks.checkpoint..", "org.steelworks.core.."));
     }
 
     @Test
@@ -166,7 +173,8 @@ class ArchitectureTest {
                         .and(not(resideInAnyPackage(PURE)))
                         .and(not(resideInAnyPackage("org.steelworks.core.digest..", "org.steelworks.core.protocol..")))
                         // reads a text that it is given, unlike its neighbours
-                        .and(not(type(ModelConfigReader.class)))));
+                        .and(not(type(ModelConfigReader.class)))
+                        .and(not(type(WireMessage.class)))));
     }
 
     @Test
@@ -181,7 +189,7 @@ class ArchitectureTest {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages(
-                        "org.steelworks.gpu.kernel..", "org.steelworks.gpu.tensor..", "org.steelworks.data.tokens..")
+                        "org.steelworks.gpu.kernel..", "org.steelworks.gpu.tensor..", "org.steelworks.text.tokens..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("ai.djl.."));
@@ -191,7 +199,7 @@ class ArchitectureTest {
     void tokenizerLibraryAloneInTokens() {
         check(noClasses()
                 .that()
-                .resideInAPackage("org.steelworks.data.tokens..")
+                .resideInAPackage("org.steelworks.text.tokens..")
                 .should()
                 .dependOnClassesThat(
                         resideInAPackage("ai.djl..").and(not(resideInAPackage("ai.djl.huggingface.tokenizers..")))));
@@ -211,7 +219,7 @@ class ArchitectureTest {
     void deploymentConfigurationStaysAtTheTop() {
         check(noClasses()
                 .that()
-                .resideOutsideOfPackages("org.steelworks.ops.wiring..", "org.steelworks.core.node..")
+                .resideOutsideOfPackages("org.steelworks.ops.node.wiring..", "org.steelworks.core.node..")
                 .and()
                 .haveSimpleNameNotEndingWith("Settings")
                 .and(describe("are no part of settings", c -> !nestedInSettings(c)))
@@ -255,26 +263,45 @@ class ArchitectureTest {
     }
 
     @Test
-    void modulesHaveNoPackageCycles() {
-        // the serializer asks whether a class is a message of ours, the vocabulary of messages is found by the
-        // serializer
-        check(slices().matching("org.steelworks.(*).(*)..")
+    void packagesHaveNoCyclesAtAnyDepth() {
+        check(slices().matching("org.steelworks.(**)").should().beFreeOfCycles());
+        for (String groups : List.of("(*).(*)..", "(*).(*).(*)..", "(*).(*).(*).(*)..")) {
+            check(slices().matching("org.steelworks." + groups).should().beFreeOfCycles());
+        }
+    }
+
+    @Test
+    void opsGroupsUseOnlyEarlierGroups() {
+        List<String> groups = Stream.of("jobs", "admin", "node", "serve", "lab", "cli")
+                .map(group -> "org.steelworks.ops." + group + "..")
+                .toList();
+        check(classes()
+                .that()
+                .resideInAPackage("org.steelworks.ops..")
                 .should()
-                .beFreeOfCycles()
-                .ignoreDependency(KryoSerializer.class, WireMessage.class));
+                .resideInAnyPackage(groups.toArray(String[]::new)));
+        for (int i = 1; i < groups.size(); i++) {
+            check(noClasses()
+                    .that()
+                    .resideInAPackage(groups.get(i - 1))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(groups.subList(i, groups.size()).toArray(String[]::new)));
+        }
     }
 
     private void check(ArchRule rule) {
         rule.check(code);
     }
 
-    private static ArchRule knowsOnly(String module) {
+    private static ArchRule knowsOnly(String module, String... others) {
         return noClasses()
                 .that()
                 .resideInAPackage(module)
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.steelworks..")
-                        .and(not(resideInAnyPackage(module, "org.steelworks.core.."))));
+                        .and(not(resideInAPackage(module)))
+                        .and(not(resideInAnyPackage(others))));
     }
 
     private static boolean isDecision(JavaClass type) {

@@ -21,7 +21,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
-import org.steelworks.ops.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /** A node's folder is saved, lost, and put back: its jobs are those from before. */
 @Timeout(300)

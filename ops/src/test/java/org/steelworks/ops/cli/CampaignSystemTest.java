@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.drill.Campaign;
-import org.steelworks.ops.drill.DrillRun;
-import org.steelworks.ops.drill.FaultKind;
-import org.steelworks.ops.drill.FaultPlan;
-import org.steelworks.ops.drill.Observed;
-import org.steelworks.ops.drill.Recoveries;
-import org.steelworks.ops.drill.StepClock;
+import org.steelworks.ops.lab.drill.Campaign;
+import org.steelworks.ops.lab.drill.DrillRun;
+import org.steelworks.ops.lab.drill.FaultKind;
+import org.steelworks.ops.lab.drill.FaultPlan;
+import org.steelworks.ops.lab.drill.Observed;
+import org.steelworks.ops.lab.drill.Recoveries;
+import org.steelworks.ops.lab.drill.StepClock;
 
 /**
  * Random faults on machines of a lab, that with the jobs among them: the run ends with the bits of one that nothing happened to.

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
 import org.steelworks.data.shard.ShardIndex;
-import org.steelworks.ops.scores.ScoreCurve;
-import org.steelworks.ops.scores.ScoresFile;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
+import org.steelworks.ops.jobs.scores.ScoreCurve;
+import org.steelworks.ops.jobs.scores.ScoresFile;
 
 /** A run is trained, and all its checkpoints are scored. */
 @Timeout(300)

@@ -12,8 +12,8 @@ import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.ops.process.WorkerJvm;
-import org.steelworks.ops.wiring.Rehearsal;
+import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.node.wiring.ClassArchiveWarmup;
 
 /**
  * Has the processes of system tests start from an archive of classes, as the launcher's do. The JVM archives classes of jars alone, so
@@ -37,7 +37,7 @@ public final class ClassArchive implements TestExecutionListener {
                 classPath = packed(folder);
                 archive = folder.resolve("node.jsa");
                 List<String> flags = List.of("-XX:ArchiveClassesAtExit=" + archive, "-Xlog:disable");
-                List<String> command = WorkerJvm.command(512, 1024, flags, Rehearsal.class.getName());
+                List<String> command = WorkerJvm.command(512, 1024, flags, ClassArchiveWarmup.class.getName());
                 command.set(command.indexOf("-cp") + 1, classPath);
                 command.add(folder.resolve("node").toString());
                 Path log = folder.resolve("log");

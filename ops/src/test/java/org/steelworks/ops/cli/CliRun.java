@@ -5,19 +5,20 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.steelworks.ops.cli.console.Streams;
 
 /** What one command line did in this process. */
-record CliRun(int exitCode, String out, String err) {
+public record CliRun(int exitCode, String out, String err) {
 
-    static CliRun of(Object... arguments) {
+    public static CliRun of(Object... arguments) {
         return withInput(new byte[0], arguments);
     }
 
-    static CliRun withInput(String input, Object... arguments) {
+    public static CliRun withInput(String input, Object... arguments) {
         return withInput(input.getBytes(StandardCharsets.UTF_8), arguments);
     }
 
-    static CliRun withInput(byte[] input, Object... arguments) {
+    public static CliRun withInput(byte[] input, Object... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         Streams streams =

@@ -23,7 +23,9 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.wiring.LocalNode;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Streams;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /** A job's life as a user of the command line sees it, on a node with one worker process. */
 @Timeout(value = 300, unit = TimeUnit.SECONDS)

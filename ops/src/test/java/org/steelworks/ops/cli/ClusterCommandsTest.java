@@ -33,12 +33,13 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.http.RunningServer;
-import org.steelworks.ops.hub.HubSettings;
-import org.steelworks.ops.process.WorkerControl;
-import org.steelworks.ops.status.KnownNode;
-import org.steelworks.ops.status.StatusBoard;
-import org.steelworks.ops.status.WorkerView;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.node.process.WorkerControl;
+import org.steelworks.ops.node.status.KnownNode;
+import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.node.status.WorkerView;
 
 /** Commands that talk to a cluster whose runs are played. */
 @Timeout(120)

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.console.CommandFailure;
 
 /** {@code steel continue}, with real processes. */
 @Timeout(300)

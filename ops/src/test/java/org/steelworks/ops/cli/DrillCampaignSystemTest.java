@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.drill.DrillRun;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /** {@code steel drill campaign} from its command line to its report. {@link CampaignSystemTest} is the short form. */
 @Tag("long")

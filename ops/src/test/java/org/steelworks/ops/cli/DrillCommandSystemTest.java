@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.drill.DrillRun;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /** Faults on purpose, at a cluster of two workers. */
 @Timeout(300)

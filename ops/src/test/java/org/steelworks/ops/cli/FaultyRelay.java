@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A TCP relay to a test's server. It closes a connection, or changes one byte, at a given byte of the server's output. */
-final class FaultyRelay implements AutoCloseable {
-    enum Fault {
+public final class FaultyRelay implements AutoCloseable {
+    public enum Fault {
         CUT,
         FLIP
     }
@@ -32,7 +32,7 @@ final class FaultyRelay implements AutoCloseable {
      * @param times how many connections get the fault
      * @param meanwhile runs at each fault
      */
-    FaultyRelay(String server, Fault fault, long at, int times, Callable<?> meanwhile) throws IOException {
+    public FaultyRelay(String server, Fault fault, long at, int times, Callable<?> meanwhile) throws IOException {
         this.fault = fault;
         this.at = at;
         this.faults = new AtomicInteger(times);
@@ -68,12 +68,12 @@ final class FaultyRelay implements AutoCloseable {
         }
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + listener.getLocalPort();
     }
 
     /** Bytes sent to clients. */
-    long relayed() {
+    public long relayed() {
         return relayed.get();
     }
 

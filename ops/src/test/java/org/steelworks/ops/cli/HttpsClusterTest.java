@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.join.JoinBundle;
-import org.steelworks.ops.wiring.LocalNode;
-import org.steelworks.ops.wiring.NodeFile;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.NodeFile;
 
 /** A control node that other machines may ask, at a second address of loopback. */
 @Timeout(180)

@@ -2,9 +2,9 @@ package org.steelworks.ops.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.ops.hub.LocalHub.FIRST;
-import static org.steelworks.ops.hub.LocalHub.NAME;
-import static org.steelworks.ops.hub.LocalHub.SECOND;
+import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
+import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
+import static org.steelworks.ops.jobs.hub.LocalHub.SECOND;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.hub.LocalHub;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.hub.LocalHub;
 
 /** Hub names on the command line. Each command is a process, because the settings are environment variables. */
 @Timeout(600)

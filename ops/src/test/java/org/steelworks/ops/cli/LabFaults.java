@@ -13,10 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LinkRate;
-import org.steelworks.ops.process.Signals;
+import org.steelworks.ops.lab.drill.DrillRun;
+import org.steelworks.ops.node.process.Signals;
 
 /**
  * Rows of the failure matrix, done to three machines that each have a control node and a worker. Each begins while all of them train,

@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.job.PostgresServer;
-import org.steelworks.ops.drill.DrillRun;
-import org.steelworks.ops.join.JobStorage;
+import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.lab.LabCluster;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /** A lab of a test's own, and commands at its control nodes. */
 final class LabRun implements AutoCloseable {

@@ -21,8 +21,8 @@ import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.data.pack.ShardHeader;
-import org.steelworks.data.pack.TokenType;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 /**
  * A Llama whose embedding exceeds 2 GiB is loaded, trained, saved, exported and asked. It needs 12 GiB of memory and as much

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.evaluation.EvalMain;
+import org.steelworks.ops.jobs.eval.EvalMain;
 
 /**
  * {@code ledger verify} of a cluster's job: two processes compute its steps again.

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.drill.DrillRun;
-import org.steelworks.ops.join.Authority;
-import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /** Two nodes, each behind a router that forwards its ports. Neither node can reach its own advertised address. */
 @Tag("long")

@@ -27,15 +27,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.eval.model.ModelDevice;
-import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.AnswerJudge;
+import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.serve.Serving;
-import org.steelworks.ops.tuning.AnswerJudge;
-import org.steelworks.ops.tuning.TuningRun;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** A model is used with the prompt that it was trained with. Runs are prepared as for their first step, and not trained. */
-class OnePromptTest {
+public class OnePromptTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String QUESTION = "Tide?";
     private static final String HELPFUL = "You are a helpful assistant.";
@@ -205,7 +206,7 @@ class OnePromptTest {
         assertThat(AnswerJudge.ends(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
     }
 
-    static Recipe read(Path recipe, List<String> sets) {
+    public static Recipe read(Path recipe, List<String> sets) {
         return RunRecipes.reader().read(recipe, new Overrides(sets, Map.of()));
     }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.hub.HubSettings;
+import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.lab.Lab;
 
 /**

@@ -17,7 +17,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /** Checkpoints cannot be written from some step on: a file lies where their folder was. */
 @Timeout(300)

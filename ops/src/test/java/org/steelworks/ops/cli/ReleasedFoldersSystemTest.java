@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
-import org.steelworks.ops.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
  * Folders, journals, checkpoints and ledgers of the first released build go on in this one, with the bits that it would have

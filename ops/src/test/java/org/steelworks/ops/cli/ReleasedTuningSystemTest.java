@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
-import org.steelworks.ops.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
  * Fine-tuning runs that commit f527ee1 left unfinished resume to the bits that it reached itself. On another CPU model they resume

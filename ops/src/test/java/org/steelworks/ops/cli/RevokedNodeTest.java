@@ -24,11 +24,11 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.node.PeerCertificates;
-import org.steelworks.ops.join.Applicant;
-import org.steelworks.ops.join.Enrolment;
-import org.steelworks.ops.join.Invitation;
-import org.steelworks.ops.join.JoinBundle;
-import org.steelworks.ops.join.RegistryService;
+import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.Invitation;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.RegistryService;
 
 /** The control node enforces certificates on nodes that check nothing themselves and never ask the registry. */
 @Timeout(300)

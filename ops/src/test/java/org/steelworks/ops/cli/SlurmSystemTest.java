@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.drill.DrillRun;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /** All workers of a run come from Slurm jobs of the kit's script, which end in every way. The run has no regular checkpoints. */
 @Tag("long")

@@ -11,12 +11,12 @@ import org.apache.sshd.server.keyprovider.SimpleGeneratorHostKeyProvider;
 import org.apache.sshd.server.shell.ProcessShellFactory;
 
 /** An ssh server on loopback that lets one key in and runs commands as this user. */
-final class SshMachine implements AutoCloseable {
+public final class SshMachine implements AutoCloseable {
     private final SshServer server;
     private final Path key;
 
     /** @param where makes of a user's name and a shell the command that runs it */
-    SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where)
+    public SshMachine(Path folder, BiFunction<String, ProcessBuilder, ProcessBuilder> where)
             throws IOException, InterruptedException {
         key = folder.resolve("key");
         Process keygen = new ProcessBuilder("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key.toString()).start();
@@ -36,7 +36,7 @@ final class SshMachine implements AutoCloseable {
     }
 
     /** Of a client, as a list in YAML. */
-    String options() {
+    public String options() {
         return "[-F, /dev/null, -p, %d, -i, %s, -o, StrictHostKeyChecking=no, -o, UserKnownHostsFile=/dev/null, -q]"
                 .formatted(server.getPort(), key);
     }

@@ -17,7 +17,7 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.Parameter;
-import org.steelworks.eval.model.ModelFolder;
+import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
@@ -28,12 +28,12 @@ public final class TinyModel {
     private TinyModel() {}
 
     /** The root of the checkout. */
-    static Path home() {
+    public static Path home() {
         return Path.of(System.getProperty("steel.home"));
     }
 
     /** A file of numbers that PyTorch made, kept with the tests of the kernels. */
-    static Path golden(String name) {
+    public static Path golden(String name) {
         return home().resolve("gpu-actors/src/test/resources/goldens").resolve(name);
     }
 

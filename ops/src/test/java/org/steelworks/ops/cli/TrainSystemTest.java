@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.ops.cli.console.CommandFailure;
 
 /**
  * The bits promise with real processes, on a mixture of two shard sets: node and workers are killed, and the run ends as if

@@ -9,7 +9,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.run.RunRecipes;
+import org.steelworks.ops.cli.recipe.PassesRule;
+import org.steelworks.ops.cli.train.IdleStepsRule;
+import org.steelworks.ops.cli.train.RepeatedSteps;
+import org.steelworks.ops.jobs.files.RunRecipes;
 
 /** What is said before a run takes steps that are not what somebody means. */
 class TrainingRulesTest {

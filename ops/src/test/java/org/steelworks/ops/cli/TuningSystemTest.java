@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.ops.process.WorkerProcesses;
+import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
  * The bits promise for runs that learn from examples, pairs and rewards, whoever computes and whoever is killed.

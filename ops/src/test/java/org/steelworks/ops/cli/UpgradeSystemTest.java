@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.drill.DrillRun;
-import org.steelworks.ops.join.Authority;
-import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.lab.drill.DrillRun;
 
 /**
  * Two machines of a lab are upgraded over ssh, one after the other, while a run trains on them. They begin with this build, or with

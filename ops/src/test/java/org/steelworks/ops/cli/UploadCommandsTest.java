@@ -28,10 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
-import org.steelworks.ops.http.RunningServer;
-import org.steelworks.ops.upload.UploadCopies;
-import org.steelworks.ops.upload.UploadStore;
-import org.steelworks.ops.upload.Uploads;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.upload.UploadCopies;
+import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.jobs.upload.Uploads;
+import org.steelworks.ops.node.http.RunningServer;
 
 /** {@code steel submit} with local files that the job may not read in place. Each test has its own submitter. */
 @Timeout(120)

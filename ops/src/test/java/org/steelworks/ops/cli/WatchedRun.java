@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import org.steelworks.ops.drill.StepClock;
+import org.steelworks.ops.lab.drill.StepClock;
 
 /** A stopwatch on a run that faults happen to. It sees steps while it waits. Used by one thread. */
 final class WatchedRun {

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.node.NodeProcess;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.join.Authority;
-import org.steelworks.ops.join.JobStorage;
-import org.steelworks.ops.join.JoinBundle;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JobStorage;
+import org.steelworks.ops.admin.join.JoinBundle;
 
 /**
  * Three control nodes whose network fails: afterwards they are one cluster again, by themselves. Needs root. With

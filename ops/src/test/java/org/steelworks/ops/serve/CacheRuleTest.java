@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.eval.model.LanguageModel;
+import org.steelworks.eval.inference.LanguageModel;
 
 class CacheRuleTest {
     private static final long GIB = 1L << 30;

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.steelworks.data.tokens.Tokenizer;
-import org.steelworks.gpu.generate.Alternatives;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.TopLogProbs;
+import org.steelworks.text.tokens.Tokenizer;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChoiceTest {
@@ -91,7 +91,7 @@ class ChoiceTest {
             boolean wanted = true;
             for (int i = 0; i < ids.length && wanted; i++) {
                 wanted = choice.onToken(
-                        new Completion.Token(ids[i], Optional.of(new Alternatives(-1, new int[0], new double[0]))));
+                        new Completion.Token(ids[i], Optional.of(new TopLogProbs(-1, new int[0], new double[0]))));
             }
             choice.onEnd(wanted ? Completion.End.LENGTH : Completion.End.LISTENER);
 

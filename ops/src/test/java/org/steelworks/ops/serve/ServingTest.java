@@ -33,9 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
-import org.steelworks.eval.model.ModelDevice;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
-import org.steelworks.ops.http.OpenApiContract;
+import org.steelworks.ops.node.http.OpenApiContract;
 
 /** A real server over a model of random weights that knows single bytes; 261 ends a message, 259 pads. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.dedup;
 
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
-import org.steelworks.data.text.PythonText;
+import org.steelworks.text.PythonText;
 
 /** What of a text counts when it is compared. Equal ones compare alike. */
 public final class Comparison {

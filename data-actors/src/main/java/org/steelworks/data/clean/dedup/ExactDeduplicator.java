@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.Unicode13;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.Unicode13;
 
 /**
  * Drops documents whose text, without white space around it, is that of an earlier one by MD5.

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.WordSplit;
-import org.steelworks.data.text.PythonCharacters;
+import org.steelworks.text.PythonCharacters;
 
 /**
  * The runs of consecutive tokens of a text, as bytes. Tokens stand joined by single spaces in one UTF-8 array, so that a

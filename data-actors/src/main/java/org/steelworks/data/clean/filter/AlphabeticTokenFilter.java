@@ -2,7 +2,7 @@ package org.steelworks.data.clean.filter;
 
 import java.util.function.ToIntFunction;
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.text.PythonCharacters;
+import org.steelworks.text.PythonCharacters;
 
 /** Keeps texts by their number of letters divided by their number of tokens ({@code alpha_token_ratio}). */
 public final class AlphabeticTokenFilter extends RangeFilter {

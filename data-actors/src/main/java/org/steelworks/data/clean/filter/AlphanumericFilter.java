@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.filter;
 
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.text.PythonCharacters;
+import org.steelworks.text.PythonCharacters;
 
 /** Keeps texts by the share of their code points that are letters or numbers ({@code alnum_ratio}). */
 public final class AlphanumericFilter extends RangeFilter {

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.filter;
 
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.text.PythonText;
+import org.steelworks.text.PythonText;
 
 /** Keeps texts by their number of code points, line ends included, divided by their number of lines ({@code avg_line_length}). */
 public final class AverageLineLengthFilter extends RangeFilter {

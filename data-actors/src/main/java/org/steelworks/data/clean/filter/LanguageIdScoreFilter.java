@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.Verdict;
-import org.steelworks.data.text.PythonText;
+import org.steelworks.text.PythonText;
 
 /**
  * Keeps texts of some languages of which a model is sure enough ({@code lang_score}, and the language as {@code lang}). The

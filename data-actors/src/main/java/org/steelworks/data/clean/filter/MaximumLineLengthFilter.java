@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.filter;
 
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.text.PythonText;
+import org.steelworks.text.PythonText;
 
 /** Keeps texts by the code points of their longest line, its end left out ({@code max_line_length}). */
 public final class MaximumLineLengthFilter extends RangeFilter {

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.steelworks.data.clean.WordSplit;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.SpecialCharacters;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.SpecialCharacters;
 
 /** Words that a model finds, as Data-Juicer's filters count them: without special characters around. */
 final class ModelWords {

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.filter;
 
 import org.steelworks.data.clean.StatisticRange;
-import org.steelworks.data.text.SpecialCharacters;
+import org.steelworks.text.SpecialCharacters;
 
 /** Keeps texts by the share of their code points that are special characters ({@code special_char_ratio}). */
 public final class SpecialCharactersFilter extends RangeFilter {

@@ -1,9 +1,9 @@
 package org.steelworks.data.clean.filter;
 
 import java.util.Arrays;
-import org.steelworks.data.text.Numbering;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.SpecialCharacters;
+import org.steelworks.text.Numbering;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.SpecialCharacters;
 
 /** Words as Data-Juicer's filters count them: between spaces, line feeds and tabs, without special characters around. */
 final class Words {

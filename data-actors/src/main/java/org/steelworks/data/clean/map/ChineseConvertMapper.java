@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.ChineseConversion;
+import org.steelworks.text.ChineseConversion;
 
 /** Traditional to simplified Chinese ({@code t2s}). Text from a NUL on is cut off, as in the original. */
 public final class ChineseConvertMapper implements Mapper {

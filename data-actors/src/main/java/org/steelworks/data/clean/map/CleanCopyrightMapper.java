@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.CopyrightHeader;
+import org.steelworks.text.CopyrightHeader;
 
 /** Takes copyright headers off source code, and leading {@code #} lines off any text without a C comment. */
 public final class CleanCopyrightMapper implements Mapper {

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.EmailScanner;
+import org.steelworks.text.EmailScanner;
 
 /** Replaces e-mail addresses. */
 public final class CleanEmailMapper implements Mapper {

@@ -1,8 +1,8 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.MarkupStrip;
-import org.steelworks.data.text.html.HtmlText;
+import org.steelworks.text.MarkupStrip;
+import org.steelworks.text.html.HtmlText;
 
 /**
  * Replaces a text by what an HTML document of that source shows; items of lists begin with {@code \n*}. When careful, only tags

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.IpScanner;
+import org.steelworks.text.IpScanner;
 
 /** Replaces IP addresses, IPv4 and the full form of IPv6. When careful, numbers of sections and versions stay. */
 public final class CleanIpMapper implements Mapper {

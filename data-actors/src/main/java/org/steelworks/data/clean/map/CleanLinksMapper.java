@@ -2,8 +2,8 @@ package org.steelworks.data.clean.map;
 
 import java.util.function.UnaryOperator;
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.LinkScanner;
-import org.steelworks.data.text.WebAddresses;
+import org.steelworks.text.LinkScanner;
+import org.steelworks.text.WebAddresses;
 
 /**
  * Replaces web links; what counts as one is generous: {@code key:value} in code is a link too, and Chinese text behind a link

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.MacroExpansion;
+import org.steelworks.text.MacroExpansion;
 
 /** Replaces LaTeX macros without arguments by what they stand for. */
 public final class ExpandMacroMapper implements Mapper {

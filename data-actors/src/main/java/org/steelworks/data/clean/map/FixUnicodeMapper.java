@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.UnicodeRepair;
+import org.steelworks.text.UnicodeRepair;
 
 /** Repairs wrongly decoded text, odd widths, quotes and controls, and normalizes. When careful, punctuation stays as it is. */
 public final class FixUnicodeMapper implements Mapper {

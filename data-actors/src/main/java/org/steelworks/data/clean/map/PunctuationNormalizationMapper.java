@@ -3,7 +3,7 @@ package org.steelworks.data.clean.map;
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.CharBuilder;
+import org.steelworks.text.CharBuilder;
 
 /** Replaces typographic and Chinese punctuation by ASCII, character by character. */
 public final class PunctuationNormalizationMapper implements Mapper {

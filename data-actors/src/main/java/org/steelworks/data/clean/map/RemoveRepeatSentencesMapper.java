@@ -1,11 +1,11 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.Numbering;
-import org.steelworks.data.text.PythonCharacters;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.SentenceEnds;
-import org.steelworks.data.text.SentenceSplitter;
+import org.steelworks.text.Numbering;
+import org.steelworks.text.PythonCharacters;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.SentenceEnds;
+import org.steelworks.text.SentenceSplitter;
 
 /**
  * Deletes every sentence that a document has had before, compared without white space around it. When careful, a mark inside

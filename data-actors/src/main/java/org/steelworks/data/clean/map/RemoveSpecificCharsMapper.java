@@ -2,7 +2,7 @@ package org.steelworks.data.clean.map;
 
 import java.util.List;
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.CodePointSet;
+import org.steelworks.text.CodePointSet;
 
 /**
  * Deletes the given characters. The original joins them with {@code |} in a regular expression's class, so with two or

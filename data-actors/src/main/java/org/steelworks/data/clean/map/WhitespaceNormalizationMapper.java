@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
-import org.steelworks.data.text.PythonCharacters;
+import org.steelworks.text.PythonCharacters;
 
 /**
  * Strips white space at both ends and turns each of 22 kinds of blank into a space, one for one; line ends stay. When careful,

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter.Language;
-import org.steelworks.data.fasttext.LabelModel;
+import org.steelworks.text.fasttext.LabelModel;
 
 /** Makes the language filter, which needs a fastText model that does not come with this program. */
 final class LanguageIdModels {

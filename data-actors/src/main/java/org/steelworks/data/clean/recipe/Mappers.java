@@ -15,7 +15,7 @@ import org.steelworks.data.clean.map.PunctuationNormalizationMapper;
 import org.steelworks.data.clean.map.RemoveRepeatSentencesMapper;
 import org.steelworks.data.clean.map.RemoveSpecificCharsMapper;
 import org.steelworks.data.clean.map.WhitespaceNormalizationMapper;
-import org.steelworks.data.text.UnicodeRepair;
+import org.steelworks.text.UnicodeRepair;
 
 /**
  * The mappers that a recipe can name. Where one of them harms text that people wrote, {@code careful: true} leaves that out; it

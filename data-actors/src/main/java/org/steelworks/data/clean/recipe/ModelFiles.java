@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
-import org.steelworks.data.fasttext.LabelModel;
-import org.steelworks.data.ngram.LanguageModel;
-import org.steelworks.data.piece.InvalidPieceModel;
-import org.steelworks.data.piece.SentencePieces;
+import org.steelworks.text.fasttext.LabelModel;
+import org.steelworks.text.ngram.LanguageModel;
+import org.steelworks.text.piece.InvalidPieceModel;
+import org.steelworks.text.piece.SentencePieces;
 
 /**
  * Opens the users' model files. One that cannot be used fails with an {@link IllegalArgumentException} that names it and

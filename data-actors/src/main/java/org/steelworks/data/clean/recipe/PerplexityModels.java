@@ -3,8 +3,8 @@ package org.steelworks.data.clean.recipe;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.clean.filter.PerplexityFilter;
-import org.steelworks.data.ngram.TextPerplexity;
-import org.steelworks.data.piece.SentencePieces;
+import org.steelworks.text.ngram.TextPerplexity;
+import org.steelworks.text.piece.SentencePieces;
 
 /** Makes the perplexity filter, which needs two files that do not come with this program. */
 final class PerplexityModels {

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
-import org.steelworks.data.tokens.Tokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Counts tokens with the tokenizer of pythia-6.9b-deduped, which comes with the program. Safe for any thread. */
 final class PythiaTokens {

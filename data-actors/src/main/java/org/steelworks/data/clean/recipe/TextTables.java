@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import org.steelworks.data.text.ChineseConversion;
+import org.steelworks.text.ChineseConversion;
 
 /**
  * Reads the tables and recipes that come on the class path; the one place of the cleaning packages that does. A missing

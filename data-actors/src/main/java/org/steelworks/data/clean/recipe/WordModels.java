@@ -3,7 +3,7 @@ package org.steelworks.data.clean.recipe;
 import java.util.List;
 import org.steelworks.data.clean.filter.WordRepetitionFilter;
 import org.steelworks.data.clean.filter.WordsNumFilter;
-import org.steelworks.data.piece.SentencePieces;
+import org.steelworks.text.piece.SentencePieces;
 
 /** Makes the filters that look at words; words are pieces of a SentencePiece model where the recipe wants that. */
 final class WordModels {

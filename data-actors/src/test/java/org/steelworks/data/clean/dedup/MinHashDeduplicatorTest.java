@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
-import org.steelworks.data.PerplexityCases;
-import org.steelworks.data.piece.SentencePieces;
+import org.steelworks.text.PerplexityCases;
+import org.steelworks.text.piece.SentencePieces;
 
 final class MinHashDeduplicatorTest {
     private final Comparison comparison = new Comparison(true, "");

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.data.PerplexityCases;
-import org.steelworks.data.piece.SentencePieces;
+import org.steelworks.text.PerplexityCases;
+import org.steelworks.text.piece.SentencePieces;
 
 /** Words that a SentencePiece model finds, against Data-Juicer's functions ({@code tools/make_word_cases.py}). */
 final class ModelWordsTest {

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.SpecialCharacters;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.SpecialCharacters;
 
 final class WordsTest {
     private static final String[] PARTS = {

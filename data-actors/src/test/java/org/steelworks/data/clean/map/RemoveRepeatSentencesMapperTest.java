@@ -9,8 +9,8 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.data.text.PythonText;
-import org.steelworks.data.text.SentenceSplitter;
+import org.steelworks.text.PythonText;
+import org.steelworks.text.SentenceSplitter;
 
 final class RemoveRepeatSentencesMapperTest {
     private static final String[] PARTS = {

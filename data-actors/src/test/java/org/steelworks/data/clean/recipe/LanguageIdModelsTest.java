@@ -11,12 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.FastTextCases;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.ModelFile;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.Verdict;
 import org.steelworks.data.document.Document;
+import org.steelworks.text.FastTextCases;
 
 final class LanguageIdModelsTest {
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.data.PerplexityCases;
 import org.steelworks.data.clean.Filter;
+import org.steelworks.text.PerplexityCases;
 
 final class PerplexityModelsTest {
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());

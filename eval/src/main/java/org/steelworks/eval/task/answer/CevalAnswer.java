@@ -2,8 +2,6 @@ package org.steelworks.eval.task.answer;
 
 import static org.steelworks.eval.task.answer.LetterRules.gap;
 
-import org.steelworks.eval.task.ChoiceItem;
-
 /** The letter that a Chinese answer to a question of C-Eval means. */
 public final class CevalAnswer {
     private static final String END = "(?:[)。.，,．、A-D：:）]|$)";

@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.steelworks.eval.task.ChoiceItem;
 
 /** The letter that a Chinese answer to a question of CMMLU means. */
 public final class CmmluAnswer {

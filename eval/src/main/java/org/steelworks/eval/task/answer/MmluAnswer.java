@@ -4,7 +4,6 @@ import static org.steelworks.eval.task.answer.LetterRules.gap;
 
 import java.util.Optional;
 import java.util.regex.Pattern;
-import org.steelworks.eval.task.ChoiceItem;
 
 /** The letter that an English answer to a question of MMLU means. */
 public final class MmluAnswer {

@@ -6,7 +6,6 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.steelworks.eval.task.ChoiceItem;
 
 /** Answers that say the text of an option instead of its letter. */
 final class OptionTexts {

@@ -1,7 +1,6 @@
 package org.steelworks.eval.task.answer;
 
 import java.util.List;
-import org.steelworks.eval.task.ChoiceItem;
 
 /** Where an answer names no letter, the option whose text is most like it. */
 final class Similarity {

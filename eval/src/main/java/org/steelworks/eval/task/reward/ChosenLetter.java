@@ -3,8 +3,8 @@ package org.steelworks.eval.task.reward;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import org.steelworks.eval.task.ChoiceItem;
 import org.steelworks.eval.task.answer.CevalAnswer;
+import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.answer.MmluAnswer;
 

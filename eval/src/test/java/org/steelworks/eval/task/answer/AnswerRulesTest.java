@@ -12,7 +12,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.eval.task.ChoiceItem;
 
 class AnswerRulesTest {
     private static final List<String> LAYERS = List.of("会话层", "网络层", "物理层", "传输层");

@@ -13,7 +13,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.network.TrainingKernels;
+import org.steelworks.gpu.model.TrainingKernels;
 
 class KernelResultsTest {
     private static final String F = "def f(self: __torch__.Kernels, x: Tensor) -> Tensor:\n  return (self).g(x, )\n";

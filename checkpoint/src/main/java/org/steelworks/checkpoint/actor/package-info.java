@@ -1,0 +1,2 @@
+/** The actor that saves and publishes checkpoints. */
+package org.steelworks.checkpoint.actor;

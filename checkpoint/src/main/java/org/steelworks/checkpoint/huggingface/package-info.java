@@ -1,0 +1,2 @@
+/** Imports and exports Hugging Face model folders. */
+package org.steelworks.checkpoint.huggingface;

@@ -1,0 +1,2 @@
+/** The ledger's file. */
+package org.steelworks.checkpoint.ledger;

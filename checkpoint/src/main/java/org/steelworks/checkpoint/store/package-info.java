@@ -1,0 +1,2 @@
+/** Durable files, with atomic renames and fsync. */
+package org.steelworks.checkpoint.store;

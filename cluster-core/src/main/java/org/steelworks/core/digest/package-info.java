@@ -1,0 +1,2 @@
+/** Fast checksums of tensors and frames. */
+package org.steelworks.core.digest;

@@ -1,0 +1,2 @@
+/** The binary frames of the data plane, and their reassembly. */
+package org.steelworks.core.frame;

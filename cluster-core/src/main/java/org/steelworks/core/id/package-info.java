@@ -1,0 +1,2 @@
+/** Identifiers of jobs, runs and workers. */
+package org.steelworks.core.id;

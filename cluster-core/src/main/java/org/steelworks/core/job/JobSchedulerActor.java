@@ -1,0 +1,679 @@
+package org.steelworks.core.job;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.Terminated;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.job.JobScheduler.Change;
+import org.steelworks.core.job.JobScheduler.Command;
+import org.steelworks.core.job.JobScheduler.Internal;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.RecipeReader;
+
+/**
+ * The job scheduler's actor. Holds all jobs as the journal has them, and the runs. What is due is found by comparing the two
+ * whenever the journal can take a write, so that an outage delays it and loses nothing: {@link #settle}.
+ */
+final class JobSchedulerActor extends AbstractBehavior<Command> {
+    private static final int PAGE = 200;
+    private static final int MAX_WAITING = 4096;
+    private static final Duration PUBLISH_EVERY = Duration.ofMillis(250);
+    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+    private static final Duration SUSPEND_ANSWER = Duration.ofSeconds(5);
+
+    private record FromJournal(JobJournal.Answer answer) implements Internal {}
+
+    private record Look() implements Internal {}
+
+    private record Publish() implements Internal {}
+
+    private record SuspendEnds() implements Internal {}
+
+    private record RunGone(ActorRef<?> actor, String cause) implements Internal {}
+
+    private record RestartDue(JobId job, long run) implements Internal {}
+
+    private record Watchers(Set<ActorRef<JobView>> actors) implements Internal {}
+
+    private final TimerScheduler<Command> timers;
+    private final JobSettings settings;
+    private final JobChanges changes;
+    private final Clock clock;
+    private final boolean holds;
+    private final Runs runs;
+    private final RunRecords records;
+    private final JournalLink journal;
+    private final ActorRef<NoticeBoard.Message> notices;
+    private final JobWatch watch = new JobWatch();
+    /** What the journal must be able to take first: changes, and reads as long as there are no jobs to show. */
+    private final Deque<Command> waiting = new ArrayDeque<>();
+    /** Jobs whose submit was refused as in doubt, and then turned out to be in the journal. */
+    private final Set<JobId> withdrawn = new HashSet<>();
+    /** Jobs that were launched for the first time in this life, and have no run yet. */
+    private final Set<JobId> fresh = new HashSet<>();
+
+    private final List<ActorRef<JobAnswer>> suspenders = new ArrayList<>();
+    private JobTable table;
+    private int workers;
+    private boolean queueChanged;
+    private boolean suspending;
+
+    private JobSchedulerActor(
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            JobSettings settings,
+            RecipeReader recipes,
+            RunLauncher launcher,
+            Clock clock,
+            BooleanSupplier holds) {
+        super(context);
+        context.setLoggerName(JobScheduler.class);
+        this.timers = timers;
+        this.settings = settings;
+        this.changes = new JobChanges(settings, recipes, clock);
+        this.clock = clock;
+        this.holds = holds.getAsBoolean();
+        this.runs = new Runs(context, recipes, launcher, settings.database().shared());
+        this.records = new RunRecords(runs, clock);
+        this.journal = new JournalLink(
+                context,
+                timers,
+                settings.database(),
+                clock,
+                context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
+        this.notices = context.spawnAnonymous(NoticeBoard.create());
+        journal.open(0, this.holds);
+        timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+    }
+
+    static Behavior<Command> create(
+            JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock, BooleanSupplier holds) {
+        return Behaviors.setup(context -> Behaviors.withTimers(
+                timers -> new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holds)));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Change.class, this::onChange)
+                .onMessage(JobScheduler.Get.class, this::onRead)
+                .onMessage(JobScheduler.GetRecipe.class, this::onRead)
+                .onMessage(JobScheduler.ListJobs.class, this::onRead)
+                .onMessage(JobScheduler.AddData.class, this::onRead)
+                .onMessage(JobScheduler.MixData.class, this::onRead)
+                .onMessage(JobScheduler.WorkersCounted.class, this::onWorkersCounted)
+                .onMessage(JobScheduler.Suspend.class, this::onSuspend)
+                .onMessage(SuspendEnds.class, ends -> answerSuspended(true))
+                .onMessage(Runs.Updated.class, this::onUpdated)
+                .onMessage(RunGone.class, this::onRunGone)
+                .onMessage(RestartDue.class, this::onRestartDue)
+                .onMessage(FromJournal.class, this::onJournal)
+                .onMessage(JournalLink.Reopen.class, this::onReopen)
+                .onMessage(JournalLink.Calm.class, calm -> {
+                    journal.onCalm();
+                    return this;
+                })
+                .onMessage(JournalLink.Probed.class, probed -> {
+                    journal.onProbed(probed);
+                    return this;
+                })
+                .onMessage(JournalLink.Asked.class, asked -> {
+                    journal.onAsked(asked);
+                    return this;
+                })
+                .onMessage(Look.class, this::onLook)
+                .onMessage(Watchers.class, this::onWatchers)
+                .onMessage(Publish.class, publish -> {
+                    watch.publish(id -> table.find(id) == null ? null : view(id));
+                    return this;
+                })
+                .onSignal(Terminated.class, this::onTerminated)
+                .build();
+    }
+
+    // ---- the journal
+
+    private Behavior<Command> onJournal(FromJournal from) {
+        if (from.answer() instanceof JobJournal.Opened opened) {
+            onOpened(opened);
+        } else if (from.answer() instanceof JobJournal.TakenOver other) {
+            journal.onTakenOver(other.node());
+            runs.jobs().forEach(runs::forget);
+        } else {
+            JournalLink.Write kept = journal.served();
+            kept.events().forEach(table::apply);
+            kept.then().run();
+        }
+        return settle();
+    }
+
+    private void onOpened(JobJournal.Opened opened) {
+        boolean first = table == null;
+        table = opened.table();
+        boolean waits = journal.askedWaits();
+        JournalLink.Write doubt = journal.opened(table.fence());
+        getContext()
+                .getLog()
+                .info(
+                        "Job scheduler works with fencing number {}, {} jobs, {} of them active",
+                        table.fence(),
+                        table.all().size(),
+                        table.active().size());
+        if (first) {
+            ActorRef<Receptionist.Listing> listings = getContext()
+                    .messageAdapter(
+                            Receptionist.Listing.class,
+                            listing -> new Watchers(listing.getServiceInstances(JobScheduler.WATCHERS)));
+            getContext().getSystem().receptionist().tell(Receptionist.subscribe(JobScheduler.WATCHERS, listings));
+            timers.startTimerWithFixedDelay(new Publish(), PUBLISH_EVERY);
+            table.all().forEach(job -> watch.changed(job.id()));
+        }
+        queueChanged = true;
+        if (doubt != null && opened.doubtKept()) {
+            doubt.then().run();
+        } else if (doubt != null && waits) {
+            waiting.addFirst(doubt.asked());
+        }
+    }
+
+    private Behavior<Command> onReopen(JournalLink.Reopen reopen) {
+        if (journal.mayOpen()) {
+            journal.open(table == null ? 0 : table.fence(), table == null && holds);
+        }
+        return this;
+    }
+
+    private Behavior<Command> onLook(Look look) {
+        Change doubtful = journal.look();
+        if (doubtful != null) {
+            doubtful.replyTo().tell(journal.doubt());
+        }
+        refuseWaiting();
+        tellNotice();
+        return this;
+    }
+
+    private void refuseWaiting() {
+        if (!journal.accepting()) {
+            List<Command> all = List.copyOf(waiting);
+            waiting.clear();
+            all.forEach(this::handle);
+        }
+    }
+
+    private void tellNotice() {
+        if (table != null || !journal.accepting()) {
+            notices.tell(new NoticeBoard.Changed(new SchedulerNotice(
+                    getContext().getSystem().address().toString(),
+                    journal.accepting(),
+                    journal.why(),
+                    journal.sinceMs())));
+        }
+    }
+
+    private void write(List<JobEvent> events, Runnable then) {
+        journal.write(new JournalLink.Write(events, then, null));
+    }
+
+    // ---- what is due
+
+    /** Does what is due: at most one write at a time, ends of runs first, changes that wait last. */
+    private Behavior<Command> settle() {
+        while (journal.ready()
+                && !withdraw()
+                && !recordRegrouping()
+                && !recordEnds()
+                && !recordFirstSteps()
+                && !restart()) {
+            startRuns();
+            if (startNext() || waiting.isEmpty()) {
+                break;
+            }
+            handle(waiting.poll());
+        }
+        answerSuspended(false);
+        return this;
+    }
+
+    private boolean withdraw() {
+        withdrawn.removeIf(job -> table.find(job) == null);
+        if (withdrawn.isEmpty()) {
+            return false;
+        }
+        List<JobEvent> events = new ArrayList<>();
+        withdrawn.forEach(job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value())));
+        write(events, () -> {});
+        return true;
+    }
+
+    private boolean recordRegrouping() {
+        JournalLink.Write write = records.regrouping(table, watch::changed);
+        if (write != null) {
+            journal.write(write);
+        }
+        return write != null;
+    }
+
+    private boolean recordEnds() {
+        List<JobEvent> events = new ArrayList<>();
+        List<JobId> over = new ArrayList<>();
+        for (JobId id : runs.jobs()) {
+            RunUpdate result = runs.find(id).result();
+            Job job = table.find(id);
+            if (result == null) {
+                continue;
+            }
+            JobEvent event = job == null || !job.state().active()
+                    ? null
+                    : suspending ? records.suspended(table, job, result) : records.end(table, id, result);
+            if (event == null) {
+                runs.forget(id);
+            } else {
+                over.add(id);
+                events.add(event);
+            }
+        }
+        if (events.isEmpty()) {
+            return false;
+        }
+        write(events, () -> over.forEach(this::ended));
+        return true;
+    }
+
+    private void ended(JobId job) {
+        runs.forget(job);
+        watch.changed(job);
+        queueChanged = true;
+    }
+
+    private boolean recordFirstSteps() {
+        List<JobEvent> events = records.firstSteps(table);
+        if (events.isEmpty()) {
+            return false;
+        }
+        write(events, () -> events.forEach(event -> watch.changed(new JobId(((JobEvent.Running) event).job()))));
+        return true;
+    }
+
+    /** Starts one run again that ended without a result, or gives it up. */
+    private boolean restart() {
+        for (JobId id : runs.jobs()) {
+            RunSlot slot = runs.find(id);
+            Job job = table.find(id);
+            if (slot.crash() == null) {
+                continue;
+            }
+            if (suspending || job == null || !job.state().active()) {
+                runs.forget(id);
+                continue;
+            }
+            RestartRule.Decision decision = restartOf(slot);
+            long step = Math.max(job.step(), slot.step());
+            if (decision.giveUp()) {
+                Reason reason = ReasonCode.RESTARTS_EXHAUSTED.of(
+                        decision.restarts(), step, slot.crash().cause());
+                write(
+                        List.of(JobEvent.Failed.of(table.fence(), clock.millis(), id.value(), step, reason)),
+                        () -> ended(id));
+                return true;
+            }
+            if (slot.restartDue()) {
+                write(
+                        List.of(new JobEvent.Launched(
+                                table.fence(), clock.millis(), id.value(), job.attempt() + 1, job.workers())),
+                        () -> {
+                            watch.changed(id);
+                            runs.launch(table.find(id), table.fence(), true, decision.restarts(), step);
+                        });
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private RestartRule.Decision restartOf(RunSlot slot) {
+        RunSlot.Crash crash = slot.crash();
+        return RestartRule.decide(
+                slot.restartsWithoutProgress(),
+                crash.journalFailed() || crash.outages() != journal.outages(),
+                settings.runRestarts());
+    }
+
+    /** Active jobs without a run: just granted, or active when the last scheduler ended. */
+    private void startRuns() {
+        if (suspending) {
+            return;
+        }
+        for (Job job : table.active()) {
+            if (runs.find(job.id()) == null && !runs.busy(job.id())) {
+                runs.launch(job, table.fence(), !fresh.remove(job.id()), 0, job.step());
+            }
+        }
+    }
+
+    private boolean startNext() {
+        if (!queueChanged || suspending) {
+            return false;
+        }
+        queueChanged = false;
+        List<Job> active = table.active();
+        int taken = active.stream().mapToInt(Job::workers).sum();
+        List<QueueRule.Waiting> queue = new ArrayList<>();
+        for (Job job : table.in(JobState.QUEUED)) {
+            queue.add(new QueueRule.Waiting(
+                    job.id(), job.priority(), job.order(), job.minWorkers(), job.maxWorkers(), job.owner()));
+        }
+        int running = (int) active.stream().filter(Job::works).count();
+        QueueRule.Capacity capacity =
+                new QueueRule.Capacity(workers, Math.max(0, workers - taken), running, settings.maxRunning());
+        Shares shares = new Shares();
+        active.forEach(job -> shares.take(job.owner(), job.workers()));
+        QueueRule.Decision decision = QueueRule.decide(queue, capacity, shares);
+        watch.waitReasons(decision.reasons());
+        List<JobEvent> events = new ArrayList<>();
+        for (QueueRule.Grant grant : decision.grants()) {
+            int attempt = table.find(grant.job()).attempt() + 1;
+            if (attempt == 1) {
+                fresh.add(grant.job());
+            }
+            events.add(new JobEvent.Launched(
+                    table.fence(), clock.millis(), grant.job().value(), attempt, grant.workers()));
+        }
+        List<QueueRule.Grant> widened = QueueRule.widen(
+                active.stream()
+                        .filter(job -> job.state() != JobState.STOPPING)
+                        .map(job -> new QueueRule.Running(
+                                job.id(), job.priority(), job.order(), job.workers(), job.maxWorkers(), job.owner()))
+                        .toList(),
+                decision,
+                queue,
+                capacity,
+                shares);
+        for (QueueRule.Grant grant : widened) {
+            events.add(new JobEvent.Widened(
+                    table.fence(), clock.millis(), grant.job().value(), grant.workers()));
+        }
+        if (events.isEmpty()) {
+            return false;
+        }
+        write(events, () -> {
+            decision.grants().forEach(grant -> watch.changed(grant.job()));
+            widened.forEach(grant -> {
+                watch.changed(grant.job());
+                runs.tell(grant.job(), new RunCommand.Scale(grant.workers()));
+            });
+        });
+        return true;
+    }
+
+    // ---- requests
+
+    private Behavior<Command> onChange(Change change) {
+        if (!journal.accepting() || (journal.ready() && waiting.isEmpty())) {
+            handle(change);
+        } else if (waiting.size() >= MAX_WAITING) {
+            refuse(
+                    change.replyTo(),
+                    Cause.UNAVAILABLE,
+                    MAX_WAITING + " changes of jobs wait already",
+                    "Ask again later");
+        } else {
+            waiting.add(change);
+        }
+        return settle();
+    }
+
+    private Behavior<Command> onRead(Command read) {
+        if (table == null && journal.accepting() && waiting.size() < MAX_WAITING) {
+            waiting.add(read);
+        } else {
+            handle(read);
+        }
+        return this;
+    }
+
+    /** Makes a change now that the journal can take it, or says why it cannot be made. */
+    private void handle(Command command) {
+        if (command instanceof Change change) {
+            if (journal.ready()) {
+                make(change);
+            } else {
+                change.replyTo().tell(journal.refusal());
+            }
+        } else if (command instanceof JobScheduler.Get get) {
+            get.replyTo().tell(table == null ? journal.refusal() : found(get.job()));
+        } else if (command instanceof JobScheduler.GetRecipe get) {
+            get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
+        } else if (command instanceof JobScheduler.ListJobs list) {
+            list.replyTo().tell(table == null ? journal.refusal() : page(list));
+        } else if (command instanceof JobScheduler.AddData add) {
+            changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo()));
+        } else if (command instanceof JobScheduler.MixData mix) {
+            changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
+        }
+    }
+
+    private void make(Change change) {
+        ChangeRule.Outcome outcome = changes.decide(table, change);
+        if (outcome instanceof ChangeRule.Refuse refused) {
+            change.replyTo().tell(refused.answer());
+        } else if (outcome instanceof ChangeRule.Same same) {
+            if (same.again() != null) {
+                runs.tell(same.job().id(), same.again());
+            }
+            change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
+        } else {
+            ChangeRule.Change made = (ChangeRule.Change) outcome;
+            accept(change, made.job(), made.event(), made.then());
+        }
+    }
+
+    private void accept(Change asked, Job before, JobEvent event, RunCommand then) {
+        JobId id = before.id();
+        journal.write(new JournalLink.Write(
+                List.of(event),
+                () -> {
+                    queueChanged = true;
+                    if (table.find(id) == null) {
+                        JobView last = watch.deleted(before);
+                        watch.forget(last);
+                        answer(asked, new JobAnswer.Accepted(last, false));
+                        return;
+                    }
+                    watch.changed(id);
+                    if (then != null) {
+                        runs.tell(id, then);
+                    }
+                    startAgainWithFewer(id);
+                    answer(asked, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
+                },
+                asked));
+    }
+
+    /** A change that was in doubt for too long has been refused already; a job that came of it nobody expects. */
+    private void answer(Change asked, JobAnswer.Accepted answer) {
+        if (journal.askedWaits()) {
+            asked.replyTo().tell(answer);
+        } else if (answer.created()) {
+            withdrawn.add(answer.job().id());
+        }
+    }
+
+    /** A run that waits for more workers than its job may have now would wait for ever. */
+    private void startAgainWithFewer(JobId id) {
+        Job job = table.find(id);
+        RunSlot slot = runs.find(id);
+        if (slot != null && job.state() == JobState.STARTING && job.minWorkers() < slot.minWorkers()) {
+            runs.forget(id);
+        }
+    }
+
+    private void changeData(JobId id, RunCommand.ChangeData asked) {
+        Job job = table == null ? null : table.find(id);
+        if (table == null) {
+            asked.replyTo().tell(journal.refusal());
+        } else if (job == null) {
+            asked.replyTo().tell(ChangeRule.unknown(id).answer());
+        } else if (!job.trains()) {
+            refuse(
+                    asked.replyTo(),
+                    Cause.INVALID_ARGUMENT,
+                    "a job of kind " + job.kind() + " does not train",
+                    "Change the data of a training job");
+        } else {
+            runs.changeData(job, table.fence(), asked);
+        }
+    }
+
+    private JobAnswer found(JobId id) {
+        return table.find(id) == null ? ChangeRule.unknown(id).answer() : new JobAnswer.Found(view(id));
+    }
+
+    private JobAnswer recipeText(JobId id) {
+        Job job = table.find(id);
+        return job == null ? ChangeRule.unknown(id).answer() : new JobAnswer.RecipeText(job.recipe());
+    }
+
+    private JobAnswer page(JobScheduler.ListJobs list) {
+        long behind = list.after() == null ? 0 : table.order(list.after());
+        int limit = Math.max(1, Math.min(PAGE, list.limit()));
+        List<JobView> page = new ArrayList<>();
+        String next = null;
+        for (Job job : table.all()) {
+            if (job.order() > behind) {
+                if (page.size() == limit) {
+                    next = page.get(limit - 1).id().value();
+                    break;
+                }
+                page.add(view(job.id()));
+            }
+        }
+        return new JobAnswer.Listed(page, next);
+    }
+
+    private static void refuse(ActorRef<JobAnswer> replyTo, Cause cause, String reason, String hint) {
+        replyTo.tell(new JobAnswer.Refused(cause, reason, hint));
+    }
+
+    private Behavior<Command> onWorkersCounted(JobScheduler.WorkersCounted counted) {
+        if (counted.workers() != workers) {
+            workers = counted.workers();
+            queueChanged = true;
+        }
+        return settle();
+    }
+
+    // ---- the node ends
+
+    private Behavior<Command> onSuspend(JobScheduler.Suspend suspend) {
+        suspenders.add(suspend.replyTo());
+        if (!suspending) {
+            suspending = true;
+            for (JobId job : runs.living()) {
+                runs.tell(job, new RunCommand.Suspend());
+            }
+        }
+        timers.startSingleTimer(new SuspendEnds(), SUSPEND_ANSWER);
+        return settle();
+    }
+
+    private Behavior<Command> answerSuspended(boolean late) {
+        boolean ended = runs.living().isEmpty() && (runs.jobs().isEmpty() || !journal.accepting());
+        if (!suspenders.isEmpty() && (ended || late)) {
+            List<JobId> left = runs.living();
+            suspenders.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(left)));
+            suspenders.clear();
+        }
+        return this;
+    }
+
+    // ---- runs
+
+    private Behavior<Command> onUpdated(Runs.Updated updated) {
+        if (runs.updated(updated) != null) {
+            watch.changed(updated.job());
+        }
+        return settle();
+    }
+
+    private Behavior<Command> onTerminated(Terminated ended) {
+        if (journal.owns(ended)) {
+            journal.onEnded(ended);
+            return this;
+        }
+        // signals overtake messages: what the run told before it ended comes first
+        getContext()
+                .getSelf()
+                .tell(new RunGone(
+                        ended.getRef(),
+                        ended instanceof ChildFailed failed
+                                ? failed.getCause().toString()
+                                : "it stopped without a result"));
+        return this;
+    }
+
+    private Behavior<Command> onRunGone(RunGone gone) {
+        JobId job = runs.ended(gone.actor());
+        if (job != null) {
+            crashed(job, gone.cause());
+        }
+        return settle();
+    }
+
+    private void crashed(JobId job, String cause) {
+        RunSlot slot = runs.find(job);
+        watch.changed(job);
+        slot.crashed(new RunSlot.Crash(cause, journal.outages(), !journal.calm()));
+        RestartRule.Decision decision = restartOf(slot);
+        getContext()
+                .getLog()
+                .warn(
+                        "The run of job {} ended at step {}: {}; restart {}",
+                        job,
+                        slot.step(),
+                        cause,
+                        decision.restarts());
+        timers.startSingleTimer(
+                "restart-" + job,
+                new RestartDue(job, slot.number()),
+                RestartRule.pause(decision.restarts(), settings.restartBackoff()));
+    }
+
+    private Behavior<Command> onRestartDue(RestartDue due) {
+        RunSlot slot = runs.find(due.job());
+        if (slot != null && slot.number() == due.run()) {
+            slot.makeRestartDue();
+        }
+        return settle();
+    }
+
+    // ---- watchers
+
+    private Behavior<Command> onWatchers(Watchers next) {
+        watch.watchers(
+                next.actors(), table.all().stream().map(job -> view(job.id())).toList());
+        return this;
+    }
+
+    private JobView view(JobId id) {
+        return watch.view(table.find(id), table.group(id), runs.find(id));
+    }
+}

@@ -1,0 +1,2 @@
+/** Serialization of control messages, with fixed class ids and bounded input. */
+package org.steelworks.core.kryo;

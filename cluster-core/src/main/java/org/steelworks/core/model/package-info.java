@@ -1,0 +1,2 @@
+/** The parameter layout of a model. */
+package org.steelworks.core.model;

@@ -1,0 +1,2 @@
+/** Cluster membership: founding, joining, TLS, and downing lost nodes. */
+package org.steelworks.core.node;

@@ -1,0 +1,2 @@
+/** Control messages between coordinators, nodes and workers. */
+package org.steelworks.core.protocol;

@@ -1,0 +1,112 @@
+package org.steelworks.core.recipe;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.RunKind;
+
+/**
+ * The settings of a recipe that must stay as they are while its run goes on: all but {@code checkpoint}, {@code cluster}
+ * and where files lie. The thread count of a worker is one of them, because it is part of the fingerprint. What lies in
+ * the files is not compared here: the recipe's digest and the step ledger do that.
+ *
+ * @param values text by dotted key, sorted
+ */
+public record FixedRecipeKeys(Map<String, String> values) {
+    private static final String STEPS = "train.steps";
+    /** Threads of a worker's kernels. */
+    public static final String THREADS = "cluster.threads_per_worker";
+
+    private static final String INIT = "model.init";
+    private static final String GIVEN = "given";
+    private static final String SETS = "data.train";
+    /** Folders and files: only whether they are given counts. Of a starting model on a hub, the commit counts too. */
+    private static final Set<String> PLACES = Set.of(
+            "model.config",
+            "model.init",
+            "grpo.reward.command",
+            "prepare.in",
+            "prepare.recipe",
+            "eval.model",
+            "eval.data");
+    /** Neither weights nor samples depend on them. */
+    private static final Set<String> IDLE = Set.of("model.tokenizer", "prepare.trace", "prepare.trace_sample");
+
+    public FixedRecipeKeys {
+        values = Collections.unmodifiableMap(new TreeMap<>(values));
+    }
+
+    static FixedRecipeKeys of(RunKind kind, RecipeValues read) {
+        Map<String, String> values = new TreeMap<>();
+        for (Setting setting : read.settings(kind)) {
+            String key = setting.key();
+            boolean idle = key.startsWith("checkpoint.") || key.startsWith("cluster.") || IDLE.contains(key);
+            if (key.equals(THREADS) || !idle) {
+                values.put(key, text(setting, read.get(key)));
+            }
+        }
+        return new FixedRecipeKeys(values);
+    }
+
+    private static String text(Setting setting, Object value) {
+        if (value instanceof HubName name && setting.key().equals(INIT)) {
+            return name.toString();
+        }
+        if (PLACES.contains(setting.key())) {
+            return value == null ? "null" : GIVEN;
+        }
+        if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof ShardSource) {
+            List<String> weights = new ArrayList<>();
+            list.forEach(source -> weights.add("weight " + ((ShardSource) source).weight()));
+            return weights.toString();
+        }
+        return setting.text();
+    }
+
+    /** One sentence for each key that differs from those of the {@code run}, in order of the keys; empty for none. */
+    public List<String> differences(FixedRecipeKeys run) {
+        Set<String> keys = new TreeSet<>(values.keySet());
+        keys.addAll(run.values.keySet());
+        List<String> differences = new ArrayList<>();
+        for (String key : keys) {
+            String mine = values.getOrDefault(key, "not given");
+            String theirs = run.values.getOrDefault(key, "not given");
+            if (!mine.equals(theirs) && !maybeSameModel(key, mine, theirs)) {
+                differences.add(key + " is " + mine + ", the run has " + theirs + remark(key, mine, theirs));
+            }
+        }
+        return differences;
+    }
+
+    /** A folder may hold a copy of a hub model. */
+    private static boolean maybeSameModel(String key, String mine, String theirs) {
+        List<String> both = List.of(mine, theirs);
+        return key.equals(INIT)
+                && both.contains(GIVEN)
+                && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
+    }
+
+    private static String remark(String key, String mine, String theirs) {
+        return switch (key) {
+            case SETS ->
+                sets(mine) == sets(theirs)
+                        ? " (`steel data mix` gives a run other weights, from its next steps on; the recipe stays as it is)"
+                        : "";
+            case STEPS -> " (`steel continue DIR --steps +N` gives a finished run more steps)";
+            case THREADS ->
+                " (item 'threads' of the fingerprint: another number of threads gives other bits; --new-chapter goes on"
+                        + " with it)";
+            default -> "";
+        };
+    }
+
+    private static int sets(String weights) {
+        return weights.split(",", -1).length;
+    }
+}

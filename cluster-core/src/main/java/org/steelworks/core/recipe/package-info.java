@@ -1,0 +1,2 @@
+/** Reads and validates recipes. */
+package org.steelworks.core.recipe;

@@ -1,0 +1,2 @@
+/** The coordinator's side of the step protocol, as a pure state machine. */
+package org.steelworks.core.run.machine;

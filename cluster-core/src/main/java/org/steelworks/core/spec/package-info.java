@@ -1,0 +1,2 @@
+/** Validated, immutable descriptions of models and runs. */
+package org.steelworks.core.spec;

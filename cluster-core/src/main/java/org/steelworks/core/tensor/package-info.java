@@ -1,0 +1,2 @@
+/** Data types and flat tensors, independent of the compute engine. */
+package org.steelworks.core.tensor;

@@ -1,2 +1,0 @@
-/** Chat templates of other models, programs in Jinja, run as transformers runs them. Pure. */
-package org.steelworks.data.chat.template;

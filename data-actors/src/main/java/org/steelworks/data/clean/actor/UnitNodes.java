@@ -1,0 +1,72 @@
+package org.steelworks.data.clean.actor;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/** The data nodes that a coordinator knows, by the name of their place. Not thread-safe. */
+final class UnitNodes {
+    private final Map<String, ActorRef<UnitHost.Command>> hosts = new HashMap<>();
+    private final Map<String, String> refusals = new TreeMap<>();
+
+    /** What a listing changed. */
+    record Change(Set<String> appeared, Set<String> vanished) {}
+
+    /** The hosts that can be reached now. Those that vanished may only be slow to answer, and can come back. */
+    Change listed(Set<ActorRef<UnitHost.Command>> reachable) {
+        Map<String, ActorRef<UnitHost.Command>> now = new HashMap<>();
+        reachable.forEach(host -> now.put(place(host), host));
+        Set<String> appeared = new HashSet<>(now.keySet());
+        appeared.removeAll(hosts.keySet());
+        Set<String> vanished = new HashSet<>(hosts.keySet());
+        vanished.removeAll(now.keySet());
+        hosts.putAll(now);
+        hosts.keySet().removeAll(vanished);
+        refusals.keySet().retainAll(hosts.keySet());
+        return new Change(appeared, vanished);
+    }
+
+    /** The host at a place, or null where it cannot be reached now. */
+    ActorRef<UnitHost.Command> host(String place) {
+        return hosts.get(place);
+    }
+
+    /** Says why a place gets nothing, until it is {@link #forgiven}; whether that is news. */
+    boolean refused(String place, String reason) {
+        return !reason.equals(refusals.put(place, reason));
+    }
+
+    void forgiven(String place) {
+        refusals.remove(place);
+    }
+
+    /** Why no unit is in work, a sentence. */
+    Reason obstacle() {
+        if (hosts.isEmpty()) {
+            return ReasonCode.NO_DATA_NODE.of();
+        }
+        List<Reason> reasons = new ArrayList<>(List.of(ReasonCode.DATA_NODES_UNAVAILABLE.of()));
+        refusals.forEach((place, reason) -> reasons.add(ReasonCode.NAMED.of(name(place), reason)));
+        int busy = hosts.size() - refusals.size();
+        return Reason.all(reasons).and(busy > 0 ? ReasonCode.DATA_NODES_BUSY.of(busy) : Reason.NONE);
+    }
+
+    private static String place(ActorRef<UnitHost.Command> host) {
+        Address address = host.path().address();
+        return (address.hasGlobalScope() ? address.hostPort().replaceFirst("^.*@", "") : "this node") + " "
+                + host.path().uid();
+    }
+
+    /** A place as people call it: the node's address. */
+    static String name(String place) {
+        return place.substring(0, place.lastIndexOf(' '));
+    }
+}

@@ -1,0 +1,37 @@
+package org.steelworks.data.clean.flow;
+
+/** A text before and after an operator, with what differs marked. */
+final class ChangedText {
+    private ChangedText() {}
+
+    /** The text before: what is gone from it stands in {@code del}. */
+    static String before(String before, String after) {
+        return marked(before, after, "del");
+    }
+
+    /** The text after: what is new in it stands in {@code ins}. */
+    static String after(String before, String after) {
+        return marked(after, before, "ins");
+    }
+
+    /** All between the common beginning and the common end of both. */
+    private static String marked(String text, String other, String mark) {
+        int shorter = Math.min(text.length(), other.length());
+        int from = 0;
+        while (from < shorter && text.charAt(from) == other.charAt(from)) {
+            from++;
+        }
+        from = from > 0 && Character.isHighSurrogate(text.charAt(from - 1)) ? from - 1 : from;
+        int behind = 0;
+        while (behind < shorter - from
+                && text.charAt(text.length() - 1 - behind) == other.charAt(other.length() - 1 - behind)) {
+            behind++;
+        }
+        int to = text.length() - behind;
+        to = to < text.length() && Character.isLowSurrogate(text.charAt(to)) ? to + 1 : to;
+        String middle = text.substring(from, to);
+        return Html.escaped(text.substring(0, from))
+                + (middle.isEmpty() ? "" : "<" + mark + ">" + Html.escaped(middle) + "</" + mark + ">")
+                + Html.escaped(text.substring(to));
+    }
+}

@@ -1,0 +1,40 @@
+package org.steelworks.data.clean.flow;
+
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.steelworks.data.read.unit.OperatorTally;
+
+/** How many documents each operator of a cleaning dropped. */
+public final class DropCounts {
+    private static final int SHOWN = 3;
+
+    private DropCounts() {}
+
+    /** By name, those that dropped most first; without those that dropped none. */
+    static Map<String, Long> of(PrepareReport report) {
+        Map<String, Long> dropped = new TreeMap<>();
+        for (PrepareReport.SetReport set : report.sets()) {
+            for (OperatorTally operator : set.tally().operators()) {
+                if (operator.in() > operator.out()) {
+                    dropped.merge(operator.name(), operator.in() - operator.out(), Long::sum);
+                }
+            }
+        }
+        Map<String, Long> sorted = new LinkedHashMap<>();
+        dropped.entrySet().stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .forEach(one -> sorted.put(one.getKey(), one.getValue()));
+        return sorted;
+    }
+
+    /** Such as {@code alphanumeric_filter (1,200), text_length_filter (31)}; empty where nothing was dropped. */
+    public static String most(PrepareReport report) {
+        return of(report).entrySet().stream()
+                .limit(SHOWN)
+                .map(one -> String.format(Locale.ROOT, "%s (%,d)", one.getKey(), one.getValue()))
+                .collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,121 @@
+package org.steelworks.data.clean.flow;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.read.Container;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.input.ReadAs;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.unit.InputFile;
+import org.steelworks.text.encoding.Encoding;
+
+/**
+ * Finds the raw files of the input sets, sorted by name within a path, and decides on their formats. A file that cannot be read
+ * does not stop the others.
+ *
+ * @param files in the order of the output
+ * @param notes files that were passed over, and why
+ */
+record InputScan(List<InputFile> files, List<String> notes) {
+    /** Causes that a failure names. */
+    private static final int NAMED = 3;
+
+    /** @param longest longest record read, in bytes */
+    static InputScan of(List<InputSet> sets, ReadingRules rules, int longest) {
+        List<InputFile> files = new ArrayList<>();
+        List<String> notes = new ArrayList<>();
+        for (int set = 0; set < sets.size(); set++) {
+            int before = files.size();
+            Scan scan = new Scan(set, sets.get(set), rules, longest, files, new PassedOver(), new ReadAs());
+            sets.get(set).paths().forEach(scan::root);
+            if (files.size() == before) {
+                throw nothingIn(sets.get(set), rules, scan.passedOver.told());
+            }
+            notes.addAll(scan.passedOver.told());
+            notes.addAll(scan.readAs.told());
+        }
+        return new InputScan(List.copyOf(files), List.copyOf(notes));
+    }
+
+    private static PrepareFailure nothingIn(InputSet set, ReadingRules rules, List<String> passedOver) {
+        List<String> first = passedOver.subList(0, Math.min(NAMED, passedOver.size()));
+        int more = passedOver.size() - first.size();
+        return new PrepareFailure("input set \"" + set.name() + "\": nothing to read in " + set.paths()
+                + (first.isEmpty()
+                        ? ""
+                        : " (" + String.join("; ", first) + (more > 0 ? "; " + more + " more" : "") + ")")
+                + "; give a file of that format, or a folder with files that "
+                + NameRule.of(set.format(), rules).described());
+    }
+
+    private record Scan(
+            int set,
+            InputSet inputs,
+            ReadingRules rules,
+            int longest,
+            List<InputFile> files,
+            PassedOver passedOver,
+            ReadAs readAs) {
+        void root(Path root) {
+            try {
+                for (Path path : FolderFiles.of(root, NameRule.of(inputs.format(), rules), passedOver)) {
+                    try {
+                        file(root, path);
+                    } catch (FormatScan.NotRead e) {
+                        passedOver.add(path, e.getMessage());
+                    } catch (AccessDeniedException e) {
+                        passedOver.add(path, "it may not be read; look at its permissions");
+                    }
+                }
+            } catch (NoSuchFileException e) {
+                throw new PrepareFailure(
+                        "input set \"" + inputs.name() + "\": " + e.getFile() + " does not exist; check the path", e);
+            } catch (IOException e) {
+                throw new PrepareFailure(
+                        "input set \"" + inputs.name() + "\": " + root + " cannot be read (" + e
+                                + "); check that the path and its permissions are right",
+                        e);
+            }
+        }
+
+        private void file(Path root, Path path) throws IOException, FormatScan.NotRead {
+            String source = (Files.isDirectory(root) ? root.relativize(path) : path.getFileName())
+                    .toString()
+                    .replace('\\', '/');
+            long bytes = Files.size(path);
+            if (bytes == 0) {
+                passedOver.add(path, "it is empty");
+                return;
+            }
+            if (!Files.isReadable(path)) {
+                throw new AccessDeniedException(path.toString());
+            }
+            FormatScan.Found found = inputs.format() == RawFormat.AUTO
+                    ? new FormatScan(source, path, inputs.textField(), inputs.texts(), longest).found()
+                    : named(source, path);
+            if (inputs.texts().encoding() == null) {
+                readAs.add(source, found.encoding());
+            }
+            long modifiedMs = Files.getLastModifiedTime(path).toMillis();
+            files.add(new InputFile(
+                    set, source, path, bytes, modifiedMs, found.format(), found.container(), found.encoding()));
+        }
+
+        private FormatScan.Found named(String source, Path path) throws IOException {
+            Encoding encoding = inputs.texts().encoding() == null
+                    ? Encoding.UTF_8
+                    : inputs.texts().encoding();
+            return new FormatScan.Found(
+                    inputs.format(), Container.of(source, path, inputs.format(), encoding, rules), encoding);
+        }
+    }
+}

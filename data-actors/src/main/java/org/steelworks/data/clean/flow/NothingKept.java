@@ -1,0 +1,37 @@
+package org.steelworks.data.clean.flow;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.data.read.unit.UnitTally;
+
+/** Why a cleaning left no document. */
+public final class NothingKept {
+    private NothingKept() {}
+
+    /** The causes, those that took most first; empty where something was kept. */
+    public static Optional<String> sentence(PrepareReport report) {
+        UnitTally total = report.total();
+        if (total.kept() > 0) {
+            return Optional.empty();
+        }
+        if (total.documents() == 0) {
+            long left =
+                    total.skipped().values().stream().mapToLong(Long::longValue).sum();
+            return Optional.of(String.format(
+                    Locale.ROOT,
+                    "nothing was kept: no document could be read (%,d records in quarantine.jsonl with their causes, %,d"
+                            + " left out by the format's rule)",
+                    total.quarantined(),
+                    left));
+        }
+        List<String> causes = DropCounts.of(report).entrySet().stream()
+                .map(cause -> String.format(Locale.ROOT, "%s dropped %,d", cause.getKey(), cause.getValue()))
+                .toList();
+        return Optional.of(String.format(
+                Locale.ROOT,
+                "nothing was kept of %,d documents: %s. report.html shows examples; another recipe may suit this text",
+                total.documents(),
+                String.join(", ", causes)));
+    }
+}

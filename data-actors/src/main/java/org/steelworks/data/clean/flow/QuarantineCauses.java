@@ -1,0 +1,67 @@
+package org.steelworks.data.clean.flow;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.steelworks.data.read.unit.Unit;
+import org.steelworks.data.read.unit.UnitFolder;
+
+/** Why records are in quarantine, counted by cause. */
+final class QuarantineCauses {
+    /** A cause whose numbers differ is the same. */
+    private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
+    /** More kinds than that are counted together. */
+    private static final int MOST = 100;
+
+    private static final String OTHERS = "other causes";
+
+    private final Map<String, PrepareReport.Cause> causes = new HashMap<>();
+    private long line;
+
+    private QuarantineCauses() {}
+
+    /** Those of all units, the commonest first. */
+    static List<PrepareReport.Cause> of(PreparePlan plan, UnitFolder folder) throws IOException {
+        QuarantineCauses counted = new QuarantineCauses();
+        for (Unit unit : plan.units()) {
+            try (BufferedReader lines = Files.newBufferedReader(
+                    folder.part(unit.number(), UnitFolder.Part.QUARANTINE), StandardCharsets.UTF_8)) {
+                for (String read = lines.readLine(); read != null; read = lines.readLine()) {
+                    counted.add(LineJson.read(read));
+                }
+            }
+        }
+        List<PrepareReport.Cause> sorted = new ArrayList<>(counted.causes.values());
+        sorted.sort((one, other) -> one.count() == other.count()
+                ? Long.compare(one.line(), other.line())
+                : Long.compare(other.count(), one.count()));
+        return sorted;
+    }
+
+    private void add(JsonNode reject) {
+        line++;
+        String reason = reject.path("reason").asText();
+        String kind = NUMBERS.matcher(reason).replaceAll("0");
+        if (causes.size() >= MOST && !causes.containsKey(kind)) {
+            kind = OTHERS;
+        }
+        PrepareReport.Cause before = causes.get(kind);
+        causes.put(
+                kind,
+                before == null
+                        ? new PrepareReport.Cause(
+                                kind.equals(OTHERS) ? OTHERS : reason,
+                                1,
+                                line,
+                                reject.path("source").asText(),
+                                reject.path("excerpt").asText())
+                        : before.plusOne());
+    }
+}

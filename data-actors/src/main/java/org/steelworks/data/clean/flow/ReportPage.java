@@ -1,0 +1,265 @@
+package org.steelworks.data.clean.flow;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.steelworks.data.clean.Filter;
+import org.steelworks.data.clean.Operator;
+import org.steelworks.data.clean.OperatorRecipe;
+import org.steelworks.data.clean.StatisticRange;
+import org.steelworks.data.clean.evidence.DropExample;
+import org.steelworks.data.clean.evidence.DuplicatePair;
+import org.steelworks.data.clean.evidence.Evidence;
+import org.steelworks.data.clean.evidence.Near;
+import org.steelworks.data.clean.evidence.OperatorEvidence;
+import org.steelworks.data.read.unit.OperatorTally;
+import org.steelworks.data.read.unit.UnitTally;
+
+/**
+ * The report for people: one page that needs nothing else. It holds no times, so that it depends on inputs and rules alone
+ * like the documents.
+ */
+final class ReportPage {
+    private static final int LABELS = 30;
+
+    private final Html page = new Html();
+
+    /** One input set. */
+    record Part(PrepareReport.SetReport report, OperatorRecipe recipe, Evidence evidence) {}
+
+    /**
+     * What is said of all sets.
+     *
+     * @param notes on files that were not read, a sentence each
+     */
+    record Whole(UnitTally total, List<PrepareReport.Cause> quarantine, List<String> notes) {}
+
+    private ReportPage() {}
+
+    static String of(List<Part> parts, Whole whole) {
+        ReportPage report = new ReportPage();
+        report.write(parts, whole);
+        return report.page.toString();
+    }
+
+    private void write(List<Part> parts, Whole whole) {
+        page.add("<!doctype html><html lang=en><meta charset=utf-8>");
+        page.add("<meta name=viewport content='width=device-width,initial-scale=1'>");
+        page.add("<title>Cleaning report</title><style>");
+        page.add(style());
+        page.add("</style><h1>Cleaning report</h1>");
+        kept(whole.total(), parts);
+        notRead(whole);
+        if (parts.size() > 1) {
+            page.add("<div class=wide><table><tr><th>input<th class=n>documents<th class=n>kept");
+            parts.forEach(part -> page.add(
+                    "<tr><td><a href='#%s'>%s</a><td class=n>%,d<td class=n>%,d",
+                    part.report.name(),
+                    part.report.name(),
+                    part.report.tally().documents(),
+                    part.report.tally().kept()));
+            page.add("</table></div>");
+        }
+        parts.forEach(this::part);
+        page.add("</html>\n");
+    }
+
+    private static String style() {
+        try (InputStream css = ReportPage.class.getResourceAsStream("/report/report.css")) {
+            return new String(css.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** What was kept and what took the rest, in two sentences. */
+    private void kept(UnitTally total, List<Part> parts) {
+        page.add(
+                "<p class=lead><b>%,d of %,d</b> documents were kept%s.",
+                total.kept(),
+                total.documents(),
+                total.documents() == 0
+                        ? ""
+                        : String.format(Locale.ROOT, " (%s)", share(total.kept(), total.documents())));
+        Map<String, Long> dropped = new LinkedHashMap<>();
+        parts.stream()
+                .flatMap(part -> part.report.tally().operators().stream())
+                .filter(operator -> operator.in() > operator.out())
+                .forEach(operator -> dropped.merge(operator.name(), operator.in() - operator.out(), Long::sum));
+        if (!dropped.isEmpty()) {
+            List<String> causes = dropped.entrySet().stream()
+                    .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                    .map(cause -> String.format(Locale.ROOT, "%s dropped %,d", cause.getKey(), cause.getValue()))
+                    .toList();
+            page.add(" " + String.join(", ", causes) + ".");
+        }
+        page.add("</p>");
+    }
+
+    private static String share(long part, long whole) {
+        return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / whole);
+    }
+
+    private void notRead(Whole whole) {
+        if (!whole.notes().isEmpty()) {
+            page.add("<h2>Files</h2><ul>");
+            whole.notes().forEach(note -> page.add("<li>" + Html.escaped(note)));
+            page.add("</ul>");
+        }
+        if (!whole.total().skipped().isEmpty()) {
+            page.add("<h2>Left out by the format's rule</h2><ul>");
+            whole.total().skipped().forEach((reason, count) -> page.add("<li>%s: %,d", Html.escaped(reason), count));
+            page.add("</ul>");
+        }
+        if (!whole.total().leftOut().isEmpty()) {
+            page.add("<h2>Fields that the format's rule leaves out of documents</h2><ul>");
+            whole.total().leftOut().forEach((field, count) -> page.add("<li>%s: %,d", Html.escaped(field), count));
+            page.add("</ul>");
+        }
+        if (whole.quarantine().isEmpty()) {
+            return;
+        }
+        page.add(
+                "<h2>In quarantine</h2><p>%,d records could not be read. <a href='quarantine.jsonl'>quarantine.jsonl</a> has"
+                        + " each with its file, line and cause.</p>",
+                whole.total().quarantined());
+        page.add("<div class=wide><table><tr><th class=n>records<th>cause<th>the first");
+        whole.quarantine()
+                .forEach(cause -> page.add(
+                        "<tr><td class=n>%,d<td>%s<td><span class=muted>%s, line %,d of quarantine.jsonl</span><pre>%s</pre>",
+                        cause.count(),
+                        Html.escaped(cause.reason()),
+                        Html.escaped(cause.source()),
+                        cause.line(),
+                        Html.escaped(cause.excerpt())));
+        page.add("</table></div>");
+    }
+
+    private void part(Part part) {
+        UnitTally tally = part.report.tally();
+        page.add("<h2 id='" + part.report.name() + "'>" + part.report.name() + "</h2>");
+        page.add(
+                "<p class=muted>%,d %s, %,d bytes, cleaned by %s: %,d of %,d documents kept.</p>",
+                part.report.files(),
+                part.report.files() == 1 ? "file" : "files",
+                part.report.bytes(),
+                Html.escaped(part.recipe.name()),
+                tally.kept(),
+                tally.documents());
+        page.add(
+                "<div class=wide><table><tr><th>operator<th class=n>in<th class=n>changed<th class=n>dropped<th class=n>share");
+        for (OperatorTally operator : tally.operators()) {
+            long dropped = operator.in() - operator.out();
+            page.add(
+                    "<tr><td>%s<td class=n>%,d<td class=n>%,d<td class=n>%,d<td class=n>%s",
+                    operator.name(),
+                    operator.in(),
+                    operator.changed(),
+                    dropped,
+                    dropped == 0 ? "" : share(dropped, operator.in()));
+        }
+        page.add("</table></div>");
+        for (int i = 0; i < part.recipe.operators().size(); i++) {
+            operator(part.recipe.operators().get(i), part.evidence.operators().get(i), part.report.duplicates(i));
+        }
+    }
+
+    private void operator(Operator operator, OperatorEvidence evidence, List<DuplicatePair> duplicates) {
+        if (evidence.examples().isEmpty() && evidence.bins().isEmpty() && duplicates.isEmpty()) {
+            return;
+        }
+        page.add("<h3>" + operator.name() + "</h3>");
+        if (operator instanceof Filter filter && !evidence.bins().isEmpty()) {
+            StatisticRange range = filter.range();
+            page.add("<p class=muted>Keeps texts whose " + range.statistic() + " is " + within(range) + ".</p>");
+            Histogram.draw(evidence.bins(), range, page);
+            labels(evidence.labels());
+            near("around " + range.minName() + " " + Html.number(range.min()), evidence.low());
+            near("around " + range.maxName() + " " + Html.number(range.max()), evidence.high());
+        }
+        if (!evidence.examples().isEmpty()) {
+            int count = evidence.examples().size();
+            page.add("<details><summary>%d %s</summary>", count, count == 1 ? "example" : "examples");
+            evidence.examples().forEach(this::example);
+            page.add("</details>");
+        }
+        if (!duplicates.isEmpty()) {
+            page.add(
+                    "<details><summary>%d %s</summary>",
+                    duplicates.size(), duplicates.size() == 1 ? "duplicate" : "duplicates");
+            duplicates.forEach(this::duplicate);
+            page.add("</details>");
+        }
+    }
+
+    private static String within(StatisticRange range) {
+        boolean above = range.min() > -Histogram.NO_BOUND;
+        if (range.max() >= Histogram.NO_BOUND) {
+            return above ? "at least " + Html.number(range.min()) : "any";
+        }
+        return above
+                ? "from " + Html.number(range.min()) + " to " + Html.number(range.max())
+                : "at most " + Html.number(range.max());
+    }
+
+    private void duplicate(DuplicatePair pair) {
+        page.add("<div class=example>" + side("dropped", pair.dropped(), " class=gone")
+                + side("kept in its place", pair.kept(), "") + "</div>");
+    }
+
+    private static String side(String what, DuplicatePair.Side side, String mark) {
+        return "<div class=muted>" + what + ": " + Html.escaped(side.set()) + ", " + place(side.source(), side.index())
+                + "</div><pre" + mark + ">" + Html.escaped(side.text()) + "</pre>";
+    }
+
+    /** The names that a filter found most often. */
+    private void labels(Map<String, Long> counts) {
+        if (counts.isEmpty()) {
+            return;
+        }
+        page.add("<table>");
+        counts.entrySet().stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey()))
+                .limit(LABELS)
+                .forEach(label -> page.add(
+                        "<tr><td>%s<td class=n>%,d",
+                        label.getKey().isEmpty() ? "nothing" : Html.escaped(label.getKey()), label.getValue()));
+        page.add("</table>");
+        if (counts.size() > LABELS) {
+            page.add("<p class=muted>and %,d more</p>", counts.size() - LABELS);
+        }
+    }
+
+    private void example(DropExample example) {
+        page.add("<div class=example><div class=muted>" + place(example.source(), example.index()) + "</div>");
+        if (example.after() == null) {
+            page.add("<pre class=gone>" + Html.escaped(example.before()) + "</pre></div>");
+        } else {
+            page.add("<pre>" + ChangedText.before(example.before(), example.after()) + "</pre><pre>"
+                    + ChangedText.after(example.before(), example.after()) + "</pre></div>");
+        }
+    }
+
+    private void near(String title, List<Near> texts) {
+        if (texts.isEmpty()) {
+            return;
+        }
+        page.add("<details><summary>texts " + title + "</summary>");
+        for (Near text : texts) {
+            page.add("<div class=example><div class=muted>" + Html.number(text.value()) + ", "
+                    + (text.kept() ? "kept" : "<span class=gone>dropped</span>") + "; "
+                    + place(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text()) + "</pre></div>");
+        }
+        page.add("</details>");
+    }
+
+    /** Documents count from 0 in the files, from 1 for people. */
+    private static String place(String source, long index) {
+        return String.format(Locale.ROOT, "%s, document %,d", Html.escaped(source), index + 1);
+    }
+}

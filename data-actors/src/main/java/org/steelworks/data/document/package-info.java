@@ -1,0 +1,2 @@
+/** A document, and the reason why one was rejected. */
+package org.steelworks.data.document;

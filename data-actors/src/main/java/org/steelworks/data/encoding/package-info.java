@@ -1,2 +1,0 @@
-/** Which encoding a text is in, and reading it as UTF-8. */
-package org.steelworks.data.encoding;

@@ -1,2 +1,0 @@
-/** What a cleaning shows of its operators: distributions, texts near the bounds, examples. */
-package org.steelworks.data.evidence;

@@ -1,2 +1,0 @@
-/** Conversations, pairs and prompts as rows of marked tokens, which fine-tuning learns from. */
-package org.steelworks.data.example;

@@ -1,0 +1,22 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** OpenBookQA as prompts. */
+final class BookPromptReader implements RawReader {
+    private static final String ASKED = "Please think step by step about each option of the following multiple-choice"
+            + " question, and then provide the final answer.\n\nMultiple-choice question:\n";
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        ChoiceQuestion asked = ChoiceQuestion.labelled(record);
+        if (asked.options().size() != ChoiceQuestion.LETTERS) {
+            return new RawRecord.Skipped("not four options");
+        }
+        return ExampleLine.prompt(
+                "openbookqa", ASKED + asked.question() + "\n" + asked.lines(), asked.letter(), asked.options());
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+
+/**
+ * A question with choices.
+ *
+ * @param options in the order of their letters
+ * @param answer place of the right one
+ */
+record ChoiceQuestion(String question, List<String> options, int answer) {
+    /** The original's questions have as many letters. */
+    static final int LETTERS = 4;
+
+    /** OpenBookQA and ARC, as tables and in their makers' files: the answer is named by its label. */
+    static ChoiceQuestion labelled(JsonNode record) throws MalformedRecord {
+        String stem = record.has("question_stem") ? "question_stem" : "question";
+        JsonNode asked = Fields.required(record, stem);
+        JsonNode choices = Fields.required(asked.isObject() ? asked : record, "choices");
+        String question = asked.isObject() ? Conversation.said(asked, "stem") : Conversation.said(record, stem);
+        List<String> labels = new ArrayList<>();
+        List<String> options = new ArrayList<>();
+        if (choices.isArray()) {
+            for (JsonNode choice : choices) {
+                labels.add(Conversation.said(choice, "label"));
+                options.add(Conversation.said(choice, "text"));
+            }
+        } else {
+            labels.addAll(texts(choices, "label"));
+            options.addAll(texts(choices, "text"));
+        }
+        String key = Conversation.said(record, "answerKey");
+        int answer = labels.indexOf(key);
+        if (answer < 0 || answer >= options.size()) {
+            throw new MalformedRecord("answer \"" + key + "\" is none of the choices " + labels);
+        }
+        return new ChoiceQuestion(question, options, answer);
+    }
+
+    /** LogiQA, whose second edition has other names than tables of it: the answer is a place from 0. */
+    static ChoiceQuestion numbered(JsonNode record) throws MalformedRecord {
+        boolean second = record.has("text");
+        String context = Conversation.said(record, second ? "text" : "context");
+        String query = Conversation.said(record, second ? "question" : "query");
+        String key = second ? "answer" : "correct_option";
+        List<String> options = texts(record, "options");
+        JsonNode answer = Fields.required(record, key);
+        if (!answer.isIntegralNumber() || answer.asInt(-1) < 0 || answer.asInt() >= options.size()) {
+            throw new MalformedRecord("key \"" + key + "\" is " + answer + ", expected the place of one of "
+                    + options.size() + " options");
+        }
+        return new ChoiceQuestion("context:" + context + "\n question:" + query, options, answer.asInt());
+    }
+
+    /** The letter of the right option. */
+    String letter() {
+        return letter(answer);
+    }
+
+    /** Whether the right option is one of those with a letter. */
+    boolean isAnswerable() {
+        return answer < LETTERS;
+    }
+
+    /** The options that have letters, a line each. */
+    String lines() {
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < Math.min(LETTERS, options.size()); i++) {
+            lines.append(letter(i)).append(". ").append(options.get(i)).append('\n');
+        }
+        return lines.toString();
+    }
+
+    private static String letter(int place) {
+        return Character.toString('A' + place);
+    }
+
+    private static List<String> texts(JsonNode object, String key) throws MalformedRecord {
+        List<String> texts = new ArrayList<>();
+        for (JsonNode text : Fields.list(object, key)) {
+            if (!text.isTextual()) {
+                throw new MalformedRecord("key \"" + key + "\" holds " + Fields.kind(text) + ", expected strings");
+            }
+            texts.add(text.textValue());
+        }
+        return texts;
+    }
+}

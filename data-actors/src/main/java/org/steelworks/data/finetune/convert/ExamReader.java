@@ -1,0 +1,44 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/**
+ * WanJuan's exam questions.
+ *
+ * @param reasoning whether the explanation comes before the answer, where there is one
+ */
+record ExamReader(boolean reasoning) implements RawReader {
+    /** Characters of the shortest explanation that is one. */
+    private static final int EXPLANATION = 10;
+
+    /** Begins the sentence that names the answer. */
+    private static final String THEREFORE = "故选";
+
+    private static final String OMITTED = "略";
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        String question = ExamQuestion.of(record).text();
+        String answer = Fields.text(record, "std_ans");
+        String detail = Fields.text(record, "answer_detail");
+        boolean explained = reasoning && !answer.isEmpty() && detail.codePointCount(0, detail.length()) >= EXPLANATION;
+        String output = explained ? reasons(detail) + "答案为" + answer : answer + "。" + detail;
+        if (output.contains(OMITTED)) {
+            return new RawRecord.Skipped("the answer says " + OMITTED + ", omitted");
+        }
+        return ExampleLine.instruction(
+                explained
+                        ? "以下是一道" + Fields.text(record, "q_type") + ":\n" + question + "请先给出解释再给出答案。\n"
+                        : "以下是一道单选题:\n" + question + "请给出答案。\n",
+                output);
+    }
+
+    private static String reasons(String detail) {
+        int end = detail.indexOf(THEREFORE);
+        return end < 0 ? detail : detail.substring(0, end);
+    }
+}

@@ -1,0 +1,107 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.List;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Examples as lines of JSON, byte for byte as Python writes them with all letters as they are. */
+final class ExampleLine {
+    /** How a prompt ends until its place is known; no text can hold it, for its quotes would be escaped. */
+    private static final String NO_PLACE = "\"extra_info\": {\"split\": null, \"index\": null";
+
+    private static final ObjectWriter JSON = JsonMapper.builder(JsonFactory.builder()
+                    .disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+                    .build())
+            .build()
+            .writer(new Spaced());
+
+    private ExampleLine() {}
+
+    /** A question with its answer. */
+    static RawRecord instruction(String instruction, String output) {
+        return line(object().put("instruction", instruction).put("input", "").put("output", output));
+    }
+
+    /** @param turns list of objects with {@code from} and {@code value} */
+    static RawRecord conversation(JsonNode turns) {
+        return line(object().set("conversations", turns));
+    }
+
+    /** A question with a better and a worse answer. */
+    static RawRecord preference(String instruction, String chosen, String rejected) {
+        return line(object().put("instruction", instruction)
+                .put("input", "")
+                .put("chosen", chosen)
+                .put("rejected", rejected));
+    }
+
+    /**
+     * A question that a model answers, with what its answer is compared with. Its place is not told yet.
+     *
+     * @param source chooses the reward
+     * @param options of a question with choices; empty for others
+     */
+    static RawRecord prompt(String source, String content, String truth, List<String> options) {
+        ObjectNode row = object().put("data_source", source);
+        row.putArray("prompt").addObject().put("role", "user").put("content", content);
+        row.put("ability", "math");
+        row.putObject("reward_model").put("style", "rule").put("ground_truth", truth);
+        ObjectNode more = row.putObject("extra_info").putNull("split").putNull("index");
+        if (!options.isEmpty()) {
+            options.forEach(more.putArray("choice_list")::add);
+        }
+        return line(row);
+    }
+
+    /**
+     * The same line; a prompt says where it is.
+     *
+     * @param split empty for none
+     */
+    static String placed(String line, String split, int index) {
+        String name = split.isEmpty() ? "null" : "\"" + split + "\"";
+        return line.replace(NO_PLACE, "\"extra_info\": {\"split\": " + name + ", \"index\": " + index);
+    }
+
+    private static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+
+    private static RawRecord line(JsonNode example) {
+        try {
+            return new RawRecord.Text(JSON.writeValueAsString(example));
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("a tree of JSON can always be written", e);
+        }
+    }
+
+    /** A blank behind each comma and colon. */
+    private static final class Spaced extends MinimalPrettyPrinter {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void writeObjectFieldValueSeparator(JsonGenerator to) throws IOException {
+            to.writeRaw(": ");
+        }
+
+        @Override
+        public void writeObjectEntrySeparator(JsonGenerator to) throws IOException {
+            to.writeRaw(", ");
+        }
+
+        @Override
+        public void writeArrayValueSeparator(JsonGenerator to) throws IOException {
+            to.writeRaw(", ");
+        }
+    }
+}

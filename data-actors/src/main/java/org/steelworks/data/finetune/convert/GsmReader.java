@@ -1,0 +1,35 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/**
+ * GSM8K: questions with worked answers, or as prompts with the number behind {@code ####}.
+ *
+ * @param prompts whether they are prompts
+ */
+record GsmReader(boolean prompts) implements RawReader {
+    /** Asks for an answer that can be read. */
+    static final String ASKED = "Let's think step by step and output the final answer after \"####\".";
+
+    private static final Pattern NUMBER = Pattern.compile("#### (-?[0-9.,]+)");
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        String question = Conversation.said(record, "question");
+        String answer = Conversation.said(record, "answer");
+        Matcher number = NUMBER.matcher(answer);
+        if (!number.find()) {
+            throw new MalformedRecord("key \"answer\" has no number behind \"#### \"");
+        }
+        return prompts
+                ? ExampleLine.prompt(
+                        "openai/gsm8k", question + " " + ASKED, number.group(1).replace(",", ""), List.of())
+                : ExampleLine.instruction(ASKED + question, answer);
+    }
+}

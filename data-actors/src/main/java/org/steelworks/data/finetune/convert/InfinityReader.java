@@ -1,0 +1,34 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.function.ToIntFunction;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Infinity-Instruct: conversations in Chinese that fit into a row of the original's training. */
+final class InfinityReader implements RawReader {
+    /** A conversation has fewer. */
+    private static final int TOKENS = 768;
+
+    private final ToIntFunction<String> tokens;
+
+    /** @param tokens of a text */
+    InfinityReader(ToIntFunction<String> tokens) {
+        this.tokens = tokens;
+    }
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        if (!Fields.text(record, "langdetect").equals("zh-cn")) {
+            return new RawRecord.Skipped("another language than zh-cn");
+        }
+        JsonNode turns = Conversation.of(record, "conversations", "from", "value");
+        StringBuilder all = new StringBuilder();
+        turns.forEach(turn -> all.append(turn.path("value").textValue()));
+        return tokens.applyAsInt(all.toString()) < TOKENS
+                ? ExampleLine.conversation(turns)
+                : new RawRecord.Skipped(TOKENS + " tokens or more");
+    }
+}

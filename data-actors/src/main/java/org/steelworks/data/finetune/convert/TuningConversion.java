@@ -1,0 +1,187 @@
+package org.steelworks.data.finetune.convert;
+
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToIntFunction;
+import org.steelworks.data.clean.flow.PrepareFailure;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.Container;
+import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.RecordParser;
+import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.text.encoding.Encoding;
+
+/** Makes files of examples of a fine-tuning set. One thread; in memory is a record and a number for each example. */
+public final class TuningConversion {
+    private static final int TOLD_EVERY = 1_000;
+
+    private final Request request;
+    private final Listener listener;
+    private final RawParser parser;
+    private final Spool spool;
+    private final SetAside aside;
+    private final Map<String, Long> skipped = new TreeMap<>();
+    private final List<Draw.Read> read = new ArrayList<>();
+    private String last;
+    private long records;
+
+    /**
+     * What is converted.
+     *
+     * @param in files, and folders that are read with all below them
+     * @param out folder of the results; created where it does not exist
+     * @param rules whether the original's defects are repeated
+     */
+    public record Request(TuningSet set, List<Path> in, Path out, ReadingRules rules, Encoding encoding) {
+        public Request {
+            in = List.copyOf(in);
+        }
+    }
+
+    /** Hears how far the work is. */
+    public interface Listener {
+        void progress(long bytesDone, long bytesTotal, long records, long examples);
+    }
+
+    private TuningConversion(Request request, RawParser parser, Listener listener, Spool spool, SetAside aside) {
+        this.request = request;
+        this.parser = parser;
+        this.listener = listener;
+        this.spool = spool;
+        this.aside = aside;
+    }
+
+    /**
+     * Converts. Files get their names when they are complete.
+     *
+     * @param tokens of a text; not asked for a set that does not count them
+     * @throws PrepareFailure when there is nothing to read, or no record is an example
+     */
+    public static TuningReport run(Request request, ToIntFunction<String> tokens, Listener listener)
+            throws IOException {
+        TuningFiles files = TuningFiles.of(request.set(), request.in());
+        Path out = Files.createDirectories(request.out());
+        files.refuseIn(out);
+        String name = request.set().file();
+        RawParser parser = new RecordParser(request.set().reader(request.rules(), tokens), ReadingRules.CORRECTED);
+        Path quarantine = out.resolve(name + ".quarantine.jsonl");
+        Path quarantined = out.resolve(name + ".quarantine.aside");
+        try (Spool spool = new Spool(out.resolve(name + ".spool"));
+                SetAside aside = new SetAside(name, quarantined)) {
+            TuningConversion conversion = new TuningConversion(request, parser, listener, spool, aside);
+            conversion.read(files);
+            aside.flush();
+            if (aside.count() > 0) {
+                new DurableStore().publish(quarantined, quarantine);
+            } else {
+                Files.deleteIfExists(quarantine);
+            }
+            return conversion.written(files.notes());
+        } finally {
+            Files.deleteIfExists(quarantined);
+        }
+    }
+
+    private void read(TuningFiles files) throws IOException {
+        long done = 0;
+        for (TuningFiles.Source source : files.sources()) {
+            int from = spool.size();
+            read(source, done, files.bytes());
+            done += source.bytes();
+            int before = read.size() - 1;
+            if (before >= 0 && read.get(before).name().equals(source.split())) {
+                from = read.remove(before).from();
+            }
+            read.add(new Draw.Read(source.split(), from, spool.size()));
+        }
+        spool.flush();
+    }
+
+    private void read(TuningFiles.Source source, long done, long total) throws IOException {
+        Container container = Container.of(
+                source.name(), source.path(), RawFormat.RECORDS, request.encoding(), ReadingRules.CORRECTED);
+        Reading whole = Reading.whole(PrepareSpec.DEFAULT_LONGEST_LINE, ReadingRules.CORRECTED)
+                .in(request.encoding());
+        OpenRecords open = OpenRecords.open(
+                source.path(), source.name(), container, request.set().columns(), whole);
+        try (RecordSource lines = open.records()) {
+            for (RawLine line = lines.next(); line != null; line = lines.next()) {
+                take(source, line);
+                if (++records % TOLD_EVERY == 0) {
+                    listener.progress(done + open.bytesRead().getAsLong(), total, records, spool.size());
+                }
+            }
+        }
+    }
+
+    private void take(TuningFiles.Source source, RawLine line) throws IOException {
+        RawRecord record = parser.parse(line);
+        if (record instanceof RawRecord.Text example) {
+            last = example.text();
+            spool.add(last);
+        } else if (record instanceof RawRecord.Skipped left) {
+            skipped.merge(left.reason(), 1L, Long::sum);
+        } else if (record instanceof RawRecord.Malformed bad) {
+            aside.add(new Reject(source.name(), line.number(), bad.reason(), RecordParser.excerpt(line)));
+        } else if (last != null) {
+            spool.add(last);
+        }
+    }
+
+    private TuningReport written(List<String> notes) throws IOException {
+        if (spool.size() == 0) {
+            throw nothing();
+        }
+        List<TuningReport.Written> files = new ArrayList<>();
+        for (Draw.Part part : request.set().draw(request.rules()).parts(read)) {
+            String name = request.set().file() + part.ending() + ".jsonl";
+            write(part, name);
+            files.add(new TuningReport.Written(name, part.examples().length));
+        }
+        return new TuningReport(records, spool.size(), files, skipped, aside.count(), aside.causes(), notes);
+    }
+
+    private void write(Draw.Part part, String name) throws IOException {
+        Path whole = request.out().resolve(name + ".whole");
+        try (BufferedWriter out = Files.newBufferedWriter(whole, StandardCharsets.UTF_8)) {
+            for (int example : part.examples()) {
+                out.write(ExampleLine.placed(spool.line(example), part.split(), example - part.first()));
+                out.write('\n');
+            }
+        }
+        new DurableStore().publish(whole, request.out().resolve(name));
+    }
+
+    private PrepareFailure nothing() {
+        List<String> causes = new ArrayList<>();
+        for (TuningReport.Cause cause : aside.causes()) {
+            causes.add(String.format(
+                    Locale.ROOT,
+                    "%,d: %s, the first in %s, line %d",
+                    cause.count(),
+                    cause.reason(),
+                    cause.source(),
+                    cause.line()));
+        }
+        skipped.forEach((reason, count) -> causes.add(String.format(Locale.ROOT, "%,d: %s", count, reason)));
+        return new PrepareFailure("no record is an example of " + request.set().key()
+                + (causes.isEmpty() ? "; the files have no records" : " (" + String.join("; ", causes) + ")")
+                + "; check that --format names the set that these files are of");
+    }
+}

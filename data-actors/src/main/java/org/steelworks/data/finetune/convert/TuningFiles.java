@@ -1,0 +1,73 @@
+package org.steelworks.data.finetune.convert;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.steelworks.data.clean.flow.PrepareFailure;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.PassedOver;
+
+/**
+ * The files of a fine-tuning set.
+ *
+ * @param sources in the order in which the original reads them
+ * @param notes files that were passed over, and why
+ */
+record TuningFiles(List<Source> sources, List<String> notes) {
+    /**
+     * A file.
+     *
+     * @param name in messages: relative to the folder it was found in, with forward slashes
+     * @param split that it is of; empty where the set has none
+     */
+    record Source(Path path, String name, long bytes, String split) {}
+
+    /** @throws PrepareFailure when there is none */
+    static TuningFiles of(TuningSet set, List<Path> in) throws IOException {
+        SourceOrder order = set.order();
+        PassedOver passedOver = new PassedOver();
+        List<Source> sources = new ArrayList<>();
+        for (Path root : in) {
+            boolean isFolder = Files.isDirectory(root);
+            for (Path path : FolderFiles.of(root, set.names(), passedOver)) {
+                long bytes = Files.size(path);
+                if (bytes == 0) {
+                    passedOver.add(path, "it is empty");
+                } else if (isFolder && !order.takes(path)) {
+                    passedOver.add(path, "it is none of the splits that " + set.key() + " is made of");
+                } else {
+                    Path name = isFolder ? root.relativize(path) : path.getFileName();
+                    sources.add(new Source(path, name.toString().replace('\\', '/'), bytes, order.split(path)));
+                }
+            }
+        }
+        List<String> notes = passedOver.told();
+        if (sources.isEmpty()) {
+            throw new PrepareFailure(
+                    "nothing to read in " + in + (notes.isEmpty() ? "" : " (" + String.join("; ", notes) + ")")
+                            + "; give the files of " + set.key() + ", or a folder with files that "
+                            + set.names().described());
+        }
+        sources.sort(Comparator.comparingInt(source -> order.rank(source.path())));
+        return new TuningFiles(List.copyOf(sources), notes);
+    }
+
+    /** @throws PrepareFailure when one of them lies where results go: it would be replaced, or read as input next time */
+    void refuseIn(Path out) throws IOException {
+        Path folder = out.toRealPath();
+        for (Source source : sources) {
+            if (folder.equals(source.path().toRealPath().getParent())) {
+                throw new PrepareFailure(
+                        source.path() + " is read and lies in the output folder, where a result may replace"
+                                + " it; give another folder with --out, or name the files to read with --in");
+            }
+        }
+    }
+
+    long bytes() {
+        return sources.stream().mapToLong(Source::bytes).sum();
+    }
+}

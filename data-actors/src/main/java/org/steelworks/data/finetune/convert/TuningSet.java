@@ -1,0 +1,137 @@
+package org.steelworks.data.finetune.convert;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.ReadingRules;
+
+/** The original's fine-tuning sets. */
+public enum TuningSet {
+    INFINITY("infinity-instruct", "infinity_chinese", Draw.ALL, "conversations", "langdetect"),
+    EXAM("wanjuan-exam", "wanjuan_exam", Draw.ALL, Columns.EXAM),
+    EXAM_ANSWERS("wanjuan-exam-answers", "wanjuan_exam_answers", Draw.ALL, Columns.EXAM),
+    RUOZHIBA("ruozhiba", "ruozhiba", Draw.ALL, "instruction", "output"),
+    CODE_FEEDBACK("code-feedback", "code_feedback_random20", Draw.ENGLISH_SHARE, "messages"),
+    OPENHERMES("openhermes", "openhermes_random20", Draw.ENGLISH_SHARE, "conversations"),
+    WEBINSTRUCT("webinstruct", "webinstruct_english_random20", Draw.ENGLISH_SHARE, "question", "answer"),
+    OPENBOOKQA("openbookqa", "openbookqa", Draw.ALL, Columns.LABELLED),
+    ARC("arc", "ai2_arc", Draw.ALL, Columns.LABELLED),
+    LOGIQA("logiqa", "logiqa", Draw.ALL, Columns.NUMBERED),
+    ULTRAFEEDBACK_ZH("ultrafeedback-zh", "ultrafeedback_chinese", Draw.ALL, Columns.PAIRS),
+    ULTRAFEEDBACK_EN("ultrafeedback-en", "ultrafeedback_english", Draw.ENGLISH_PAIRS, Columns.PAIRS),
+    GSM8K("gsm8k", "gsm8k_train", Draw.ALL, "question", "answer"),
+    LIMO("limo", "limo", Draw.ALL, "question", "solution", "answer"),
+    GSM8K_PROMPTS("gsm8k-prompts", "gsm8k_prompts", Draw.OWN_SPLITS, "question", "answer"),
+    EXAM_PROMPTS("wanjuan-exam-prompts", "wanjuan_exam_prompts", Draw.SHUFFLED_SPLITS, Columns.EXAM),
+    OPENBOOKQA_PROMPTS("openbookqa-prompts", "openbookqa_prompts", Draw.SHUFFLED_SPLITS, Columns.LABELLED);
+
+    private static final String TRAIN = "train";
+    private static final String TEST = "test";
+    private static final String VALIDATION = "validation";
+    /** GSM8K once more, with questions between the steps of its answers. */
+    private static final String SOCRATIC = "socratic";
+
+    private final String key;
+    private final String file;
+    private final Draw draw;
+    private final List<String> columns;
+
+    TuningSet(String key, String file, Draw draw, String... columns) {
+        this.key = key;
+        this.file = file;
+        this.draw = draw;
+        this.columns = List.of(columns);
+    }
+
+    /** Columns that several sets have. */
+    private static final class Columns {
+        static final String[] EXAM = {
+            "q_main", "q_type", "option_a", "option_b", "option_c", "option_d", "std_ans", "answer_detail"
+        };
+        static final String[] LABELLED = {"question_stem", "question", "choices", "answerKey"};
+        static final String[] NUMBERED = {"context", "query", "options", "correct_option", "text", "question", "answer"
+        };
+        static final String[] PAIRS = {
+            "instruction", "chosen_response", "rejected_response", "prompt", "chosen", "rejected"
+        };
+    }
+
+    /** The set of that name on command lines. */
+    public static Optional<TuningSet> of(String key) {
+        return Arrays.stream(values()).filter(set -> set.key.equals(key)).findFirst();
+    }
+
+    /** The names of all sets, with commas between them. */
+    public static String keys() {
+        return Arrays.stream(values()).map(TuningSet::key).collect(Collectors.joining(", "));
+    }
+
+    /** The name on command lines. */
+    public String key() {
+        return key;
+    }
+
+    /** Whether what is kept depends on numbers of tokens. */
+    public boolean countsTokens() {
+        return this == INFINITY;
+    }
+
+    /** How the names of its files begin. */
+    String file() {
+        return file;
+    }
+
+    /** Those of a table that are read. */
+    List<String> columns() {
+        return columns;
+    }
+
+    /** The original draws a sample of WebInstruct and writes the whole list. */
+    Draw draw(ReadingRules rules) {
+        return this == WEBINSTRUCT && rules == ReadingRules.COMPAT ? Draw.ALL : draw;
+    }
+
+    /** @param tokens of a text; not asked where the set does not count them */
+    RawReader reader(ReadingRules rules, ToIntFunction<String> tokens) {
+        return switch (this) {
+            case INFINITY -> new InfinityReader(tokens);
+            case EXAM -> new ExamReader(true);
+            case EXAM_ANSWERS -> new ExamReader(false);
+            case RUOZHIBA -> new AnswerReader("instruction", "output");
+            case CODE_FEEDBACK -> new CodeFeedbackReader();
+            case OPENHERMES -> new OpenHermesReader();
+            case WEBINSTRUCT -> new AnswerReader("question", "answer");
+            case OPENBOOKQA, ARC -> new ChoiceReader(ChoiceQuestion::labelled, rules);
+            case LOGIQA -> new ChoiceReader(ChoiceQuestion::numbered, rules);
+            case ULTRAFEEDBACK_ZH, ULTRAFEEDBACK_EN -> new UltraFeedbackReader();
+            case GSM8K -> new GsmReader(false);
+            case LIMO -> new LimoReader();
+            case GSM8K_PROMPTS -> new GsmReader(true);
+            case EXAM_PROMPTS -> new ExamPromptReader();
+            case OPENBOOKQA_PROMPTS -> new BookPromptReader();
+        };
+    }
+
+    /** Which files of a folder are its. */
+    NameRule names() {
+        // the makers of LogiQA have its lines in .txt
+        return NameRule.of(this == LOGIQA ? RawFormat.AUTO : RawFormat.RECORDS, ReadingRules.CORRECTED);
+    }
+
+    SourceOrder order() {
+        return switch (this) {
+            case OPENBOOKQA, OPENBOOKQA_PROMPTS ->
+                new SourceOrder(List.of("main", "additional"), List.of(TRAIN, TEST, VALIDATION), "");
+            case ARC -> new SourceOrder(List.of("challenge", "easy"), List.of(TRAIN, TEST, VALIDATION), "");
+            case LOGIQA -> new SourceOrder(List.of(), List.of(TRAIN, VALIDATION, TEST), "");
+            case GSM8K -> new SourceOrder(List.of(), List.of(TRAIN), SOCRATIC);
+            case GSM8K_PROMPTS -> new SourceOrder(List.of(), List.of(TRAIN, TEST), SOCRATIC);
+            default -> SourceOrder.BY_NAME;
+        };
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.data.finetune.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/**
+ * UltraFeedback: pairs of answers, which are texts in {@code chosen_response} and {@code rejected_response}, or conversations
+ * of the prompt and an answer in {@code chosen} and {@code rejected}.
+ */
+final class UltraFeedbackReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        if (record.has("chosen_response")) {
+            return ExampleLine.preference(
+                    Conversation.said(record, "instruction"),
+                    Conversation.said(record, "chosen_response"),
+                    Conversation.said(record, "rejected_response"));
+        }
+        String prompt = Conversation.said(record, "prompt");
+        return ExampleLine.preference(prompt, answer(record, "chosen", prompt), answer(record, "rejected", prompt));
+    }
+
+    private static String answer(JsonNode record, String key, String prompt) throws MalformedRecord {
+        JsonNode messages = Conversation.of(record, key, "role", "content");
+        if (messages.size() < 2) {
+            throw new MalformedRecord("key \"" + key + "\" has one message, expected the prompt and an answer");
+        }
+        if (!messages.get(0).path("content").textValue().equals(prompt)) {
+            throw new MalformedRecord("key \"" + key + "\" begins with another text than \"prompt\" has");
+        }
+        return messages.get(1).path("content").textValue();
+    }
+}

@@ -1,0 +1,104 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.Talk;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** The format of {@link ChatTemplate}, piece by piece as LLaMA-Factory does, so that an answer's ids do not depend on its question. */
+final class ChatMlCoder implements ChatCoder {
+    private static final String SYSTEM = "system";
+
+    private final MessageText texts;
+    private final String system;
+    private final boolean learnsNewline;
+    private final int[] start;
+    private final int[] end;
+    private final int[] newline;
+    private final int[] speaker;
+
+    /**
+     * Prepares the fixed pieces.
+     *
+     * @param system of conversations that have none, or null
+     * @param learnsNewline whether the line feed behind an answer's end belongs to the answer
+     */
+    ChatMlCoder(Tokenizer tokenizer, MessageText texts, String system, boolean learnsNewline) {
+        this.texts = texts;
+        this.system = system;
+        this.learnsNewline = learnsNewline;
+        this.start = tokenizer.encode(ChatTemplate.START);
+        this.end = tokenizer.encode(ChatTemplate.END);
+        this.newline = tokenizer.encode("\n");
+        this.speaker = tokenizer.encode("assistant\n");
+    }
+
+    @Override
+    public List<CodedTurn> turns(Talk talk) {
+        List<CodedTurn> turns = new ArrayList<>();
+        TokenList source = new TokenList();
+        boolean isAsked = false;
+        for (ChatMessage message : withSystem(talk)) {
+            isAsked |= ExampleReader.isQuestion(message);
+            if (!isAsked || !ExampleReader.isAnswer(message)) {
+                read(source, message);
+                continue;
+            }
+            int[] asked = source.add(start).add(speaker).take();
+            TokenList target = source.add(texts.ids(message.text())).add(end);
+            if (learnsNewline) {
+                target.add(newline);
+            }
+            turns.add(new CodedTurn(asked, target.take()));
+            if (!learnsNewline) {
+                source.add(newline);
+            }
+        }
+        int[] rest = source.take();
+        if (rest.length > 0) {
+            turns.add(new CodedTurn(rest, new int[0]));
+        }
+        return turns;
+    }
+
+    @Override
+    public int[] prompt(Talk talk) {
+        TokenList ids = new TokenList();
+        withSystem(talk).forEach(message -> read(ids, message));
+        return ids.add(start).add(speaker).take();
+    }
+
+    private void read(TokenList ids, ChatMessage message) {
+        ids.add(start).add(texts.ids(message.role() + "\n" + message.text()));
+        ids.add(end).add(newline);
+    }
+
+    /** The functions that may be called stand in the first system message. */
+    private List<ChatMessage> withSystem(Talk talk) {
+        List<ChatMessage> messages = new ArrayList<>(talk.messages());
+        boolean hasOwn = messages.get(0).role().equals(SYSTEM);
+        if (!hasOwn && (system != null || talk.tools() != null)) {
+            messages.add(0, new ChatMessage(SYSTEM, system == null ? "" : system));
+        }
+        if (talk.tools() != null) {
+            String said = messages.get(0).content();
+            messages.set(0, new ChatMessage(SYSTEM, said + (said.isEmpty() ? "" : "\n\n") + tools(talk.tools())));
+        }
+        return messages;
+    }
+
+    private static String tools(JsonNode tools) {
+        StringBuilder text = new StringBuilder("# Tools\n\n<tools>\n");
+        if (tools.isArray()) {
+            tools.forEach(tool -> text.append(tool).append('\n'));
+        } else {
+            text.append(tools.isTextual() ? tools.textValue() : tools).append('\n');
+        }
+        return text.append(
+                        "</tools>\n\nTo use one, write:\n<tool_call>\n{\"name\": …, \"arguments\": {…}}\n</tool_call>")
+                .toString();
+    }
+}

@@ -1,0 +1,81 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.util.Arrays;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.data.shard.RowFolder;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Conversations, each in a row of its own or several together. */
+final class ConversationSink implements RowSink {
+    private final SetPlace place;
+    private final int length;
+    private final RowFolder folder;
+    private final RowPacker packer;
+    private long examples;
+    private long learnt;
+
+    /**
+     * Begins a set.
+     *
+     * @param longest tokens of the longest example
+     * @param packed whether several examples share a row
+     */
+    ConversationSink(SetPlace place, int longest, boolean packed) throws IOException {
+        this.place = place;
+        this.length = length(longest);
+        this.folder = new RowFolder(place.folder(), place.tokenizer(), length, MarkedToken.padding(place.pad()));
+        this.packer = packed ? new RowPacker(longest) : null;
+    }
+
+    /** Numbers of a row: the last token of the longest example has nothing to foresee. */
+    static int length(int longest) {
+        return longest + 1;
+    }
+
+    @Override
+    public void add(Outcome.Used example) throws IOException {
+        int[] tokens = example.rows().get(0);
+        examples++;
+        learnt += ExampleCoder.learnt(tokens);
+        if (packer == null) {
+            write(tokens);
+            return;
+        }
+        int[] full = packer.add(tokens);
+        if (full != null) {
+            write(full);
+        }
+    }
+
+    private void write(int[] tokens) throws IOException {
+        folder.add(padded(tokens, length, place.pad()));
+    }
+
+    static int[] padded(int[] tokens, int length, int pad) {
+        int[] row = Arrays.copyOf(tokens, length);
+        Arrays.fill(row, tokens.length, length, MarkedToken.padding(pad));
+        return row;
+    }
+
+    @Override
+    public long examples() {
+        return examples;
+    }
+
+    @Override
+    public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
+        if (packer != null) {
+            for (int[] row : packer.rest()) {
+                write(row);
+            }
+        }
+        folder.publish(tokenizer);
+        return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), examples, learnt);
+    }
+
+    @Override
+    public void close() throws IOException {
+        folder.close();
+    }
+}

@@ -1,0 +1,46 @@
+package org.steelworks.data.finetune.example;
+
+import org.steelworks.text.chat.Talk;
+
+/** What a row of a file with examples is. */
+public enum ExampleFormat {
+    /** Fields for question and answer. */
+    ALPACA("alpaca"),
+    /** A list of turns with {@code from} and {@code value}. */
+    SHAREGPT("sharegpt"),
+    /** A list of turns with {@code role} and {@code content}. */
+    MESSAGES("messages"),
+    /** A prompt with {@code chosen} and {@code rejected}. */
+    PREFERENCE("preference"),
+    /** A prompt with the right answer. */
+    PROMPT("prompt");
+
+    private final String key;
+
+    ExampleFormat(String key) {
+        this.key = key;
+    }
+
+    /** The value in a recipe. */
+    public String key() {
+        return key;
+    }
+
+    static ExampleFormat of(Talk.Form form) {
+        return switch (form) {
+            case FIELDS -> ALPACA;
+            case SPEAKERS -> SHAREGPT;
+            case ROLES -> MESSAGES;
+        };
+    }
+
+    /** Which fields of a row count for a recipe's word; null where its content decides. */
+    static Talk.Form form(String said) {
+        return switch (said) {
+            case "alpaca" -> Talk.Form.FIELDS;
+            case "sharegpt" -> Talk.Form.SPEAKERS;
+            case "messages" -> Talk.Form.ROLES;
+            default -> null;
+        };
+    }
+}

@@ -1,0 +1,174 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.example.RowScorer;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Makes the rows of a fine-tuning run: reads its files, encodes them on all processors, and refuses them before the first step where
+ * too many rows are no examples. The rows are the same for any number of processors.
+ */
+public final class ExampleRows {
+    private final RowsRequest request;
+    private final Tokenizer tokenizer;
+    private final Path out;
+    private final RowScorer reference;
+    private final ExampleTally tally = new ExampleTally();
+    private final List<Part> parts = new ArrayList<>();
+
+    /** The rows of a source on one side. */
+    private record Part(ExamplesSpec.Source source, boolean isTrain, RowSink sink) {}
+
+    private ExampleRows(RowsRequest request, Tokenizer tokenizer, Path out, RowScorer reference) {
+        this.request = request;
+        this.tokenizer = tokenizer;
+        this.out = out;
+        this.reference = reference;
+    }
+
+    /**
+     * Writes a folder of rows for each path of examples, and the rows that are none into a file beside them.
+     *
+     * @param out folder of them, which is there
+     * @param reference what pairs are compared with; null for other samples
+     * @throws IOException that says which file and row is at fault and what to do
+     */
+    public static RowsReport write(RowsRequest request, Path out, RowScorer reference) throws IOException {
+        return write(request, out, reference, Runtime.getRuntime().availableProcessors());
+    }
+
+    /** How many rows the files have, examples or not; stops counting at a limit. */
+    public static long count(List<ExamplesSpec.Source> sources, long limit) throws IOException {
+        long rows = 0;
+        for (ExamplesSpec.Source source : sources) {
+            for (Path file : ExampleFiles.in(Path.of(source.path()))) {
+                rows += rows < limit ? ExampleFile.of(file).forFirst(limit - rows, row -> {}) : 0;
+            }
+        }
+        return rows;
+    }
+
+    /** Refuses a chat template that does not fit the tokenizer, before a model is copied or loaded. */
+    public static void checkTemplate(RowsRequest request) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
+            ChatCoders.of(request, tokenizer);
+        }
+    }
+
+    static RowsReport write(RowsRequest request, Path out, RowScorer reference, int threads) throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
+            ExampleRows rows = new ExampleRows(request, tokenizer, out, reference);
+            try {
+                return rows.write(threads);
+            } finally {
+                for (Part part : rows.parts) {
+                    part.sink().close();
+                }
+            }
+        }
+    }
+
+    private RowsReport write(int threads) throws IOException {
+        ExamplesSpec spec = request.examples();
+        ExampleStream stream = new ExampleStream(request, ChatCoders.of(request, tokenizer), threads);
+        try (SetAsideFile aside = new SetAsideFile(out)) {
+            for (int i = 0; i < spec.train().size(); i++) {
+                ExamplesSpec.Source source = spec.train().get(i);
+                RowSink train = sink(source, true, i);
+                RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
+                read(stream, source, aside, train, heldOut);
+            }
+            for (int i = 0; i < spec.validation().size(); i++) {
+                ExamplesSpec.Source source = spec.validation().get(i);
+                RowSink sink = sink(source, false, i);
+                read(stream, source, aside, sink, sink);
+            }
+            ExampleCounts counts = tally.counts();
+            String problem = new RefusalRule(spec.maxBad(), counts, aside.first()).problem();
+            if (!problem.isEmpty()) {
+                throw new IOException(
+                        problem + ". All are in " + aside.file() + "; repair them, or raise data.max_bad");
+            }
+            checkSides(counts, aside.first());
+            return new RowsReport(sampleLength(), publish(true), publish(false), counts);
+        }
+    }
+
+    private RowSink sink(ExamplesSpec.Source source, boolean isTrain, int number) throws IOException {
+        String name = (isTrain ? "train-" : "validation-") + (number + 1);
+        SetPlace place = SetPlace.of(out, name, source.weight(), request.tokenizer(), tokenizer);
+        RowSink sink =
+                switch (request.objective().kind()) {
+                    case DPO -> new PairSink(place, request.sequenceLength(), reference);
+                    case GRPO -> new PromptSink(place);
+                    default ->
+                        new ConversationSink(
+                                place,
+                                request.sequenceLength(),
+                                request.examples().packed());
+                };
+        parts.add(new Part(source, isTrain, sink));
+        return sink;
+    }
+
+    private void read(
+            ExampleStream stream, ExamplesSpec.Source source, SetAsideFile aside, RowSink train, RowSink heldOut)
+            throws IOException {
+        String name = Path.of(source.path()).getFileName().toString();
+        double share = request.examples().validationShare();
+        stream.forEach(source, (file, outcome) -> {
+            tally.add(name, outcome);
+            if (outcome instanceof Outcome.Used example) {
+                (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train).add(example);
+            } else if (outcome instanceof Outcome.SetAside row) {
+                if (row.isFatal()) {
+                    throw new IOException(SetAsideFile.place(file, row));
+                }
+                aside.add(file, row);
+            }
+        });
+    }
+
+    /** Each path of the recipe has something to give. */
+    private void checkSides(ExampleCounts counts, String first) throws IOException {
+        for (Part part : parts) {
+            boolean isShare = !part.isTrain() && request.examples().validationShare() > 0;
+            if (part.sink().examples() == 0 && !isShare) {
+                throw new IOException(part.source().path() + ": no example is left of it. "
+                        + String.join("; ", counts.lines()) + (first.isEmpty() ? "" : ". The first bad row: " + first));
+            }
+        }
+        boolean isAnyHeldOut =
+                parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
+        if (request.examples().validationShare() > 0 && !isAnyHeldOut) {
+            throw new IOException("data.validation: of " + counts.used() + " examples none is held out with share "
+                    + request.examples().validationShare() + "; raise it, or name a file with held-out examples");
+        }
+    }
+
+    private int sampleLength() {
+        int row = ConversationSink.length(request.sequenceLength());
+        return request.objective().kind() == RunKind.DPO
+                ? PairSample.length(row)
+                : parts.stream()
+                        .mapToInt(part -> part.sink() instanceof PromptSink prompts ? prompts.longest() : row)
+                        .max()
+                        .orElse(row);
+    }
+
+    private List<RowsReport.RowSet> publish(boolean isTrain) throws IOException {
+        List<RowsReport.RowSet> sets = new ArrayList<>();
+        for (Part part : parts) {
+            if (part.isTrain() == isTrain && part.sink().examples() > 0) {
+                sets.add(part.sink().publish(tokenizer, sampleLength()));
+            }
+        }
+        return sets;
+    }
+}

@@ -1,0 +1,48 @@
+package org.steelworks.data.finetune.example;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Counts what becomes of rows. Not thread-safe. */
+final class ExampleTally {
+    private final Map<String, Long> formats = new TreeMap<>();
+    private final Map<String, Long> leftOut = new TreeMap<>();
+    private final Map<String, Long> setAside = new TreeMap<>();
+    private final Map<String, Long> notes = new TreeMap<>();
+    private final LengthCounts lengths = new LengthCounts();
+    private long rows;
+    private long used;
+
+    void add(String file, Outcome outcome) {
+        rows++;
+        if (outcome instanceof Outcome.Used row) {
+            used++;
+            format(file, row.format());
+            lengths.add(row.length());
+            row.notes().forEach(note -> notes.merge(note.words(), 1L, Long::sum));
+        } else if (outcome instanceof Outcome.LeftOut row) {
+            format(file, row.format());
+            leftOut.merge(row.cause().words(), 1L, Long::sum);
+            if (row.length() > 0) {
+                lengths.add(row.length());
+            }
+        } else if (outcome instanceof Outcome.SetAside row) {
+            setAside.merge(row.cause(), 1L, Long::sum);
+        }
+    }
+
+    private void format(String file, ExampleFormat format) {
+        formats.merge(file + ", " + format.key(), 1L, Long::sum);
+    }
+
+    ExampleCounts counts() {
+        return new ExampleCounts(
+                rows,
+                used,
+                formats,
+                leftOut,
+                setAside,
+                notes,
+                new ExampleCounts.Lengths(lengths.within(0.5), lengths.within(0.95), lengths.longest()));
+    }
+}

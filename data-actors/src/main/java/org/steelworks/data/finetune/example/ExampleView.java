@@ -1,0 +1,81 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** A run's examples as the model will see them, without any rows written. */
+public final class ExampleView {
+    private final RowsRequest request;
+    private final ExampleTally tally = new ExampleTally();
+    private String firstBad = "";
+    private String fatal = "";
+
+    /**
+     * An example.
+     *
+     * @param isTrain whether it is learnt from, not only measured
+     * @param line its number in the file
+     * @param rows marked tokens: one row, or those of the chosen and the rejected answer
+     * @param fields of a prompt, what its reward needs, as JSON; null for others
+     */
+    public record Shown(boolean isTrain, Path file, long line, List<int[]> rows, String fields) {}
+
+    /** Hears of each example, in the order of the recipe and of the files. */
+    @FunctionalInterface
+    public interface Viewer {
+        void example(Shown example) throws IOException;
+    }
+
+    public ExampleView(RowsRequest request) {
+        this.request = request;
+    }
+
+    /** Reads all files. */
+    public ExampleCounts forEach(Tokenizer tokenizer, Viewer viewer) throws IOException {
+        ExamplesSpec spec = request.examples();
+        ExampleStream stream = new ExampleStream(
+                request, ChatCoders.of(request, tokenizer), Runtime.getRuntime().availableProcessors());
+        for (ExamplesSpec.Source source : spec.train()) {
+            read(stream, source, spec.validationShare(), viewer);
+        }
+        for (ExamplesSpec.Source source : spec.validation()) {
+            read(stream, source, 1, viewer);
+        }
+        return tally.counts();
+    }
+
+    private void read(ExampleStream stream, ExamplesSpec.Source source, double heldOut, Viewer viewer)
+            throws IOException {
+        String name = Path.of(source.path()).getFileName().toString();
+        stream.forEach(source, (file, outcome) -> {
+            tally.add(name, outcome);
+            if (outcome instanceof Outcome.Used example) {
+                boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOut);
+                viewer.example(new Shown(isTrain, file.path(), example.line(), example.rows(), example.fields()));
+            } else if (outcome instanceof Outcome.SetAside row) {
+                String place = SetAsideFile.place(file, row);
+                firstBad = firstBad.isEmpty() ? place : firstBad;
+                fatal = fatal.isEmpty() && row.isFatal() ? place : fatal;
+            }
+        });
+    }
+
+    /** The first row that is no example, with what is wrong with it; empty where there is none. */
+    public String firstBad() {
+        return firstBad;
+    }
+
+    /** Why a run would refuse the examples that were read; empty where it would not. */
+    public String refusal() {
+        if (!fatal.isEmpty()) {
+            return fatal;
+        }
+        ExampleCounts counts = tally.counts();
+        return counts.used() == 0
+                ? "no example is left"
+                : new RefusalRule(request.examples().maxBad(), counts, firstBad).problem();
+    }
+}

@@ -1,0 +1,36 @@
+package org.steelworks.data.finetune.example;
+
+import java.util.Arrays;
+
+/** How many examples have which length. Takes as much memory as the longest one has tokens. */
+final class LengthCounts {
+    private long[] byLength = new long[1024];
+    private long count;
+    private int longest;
+
+    void add(int length) {
+        if (length >= byLength.length) {
+            byLength = Arrays.copyOf(byLength, Math.max(2 * byLength.length, length + 1));
+        }
+        byLength[length]++;
+        count++;
+        longest = Math.max(longest, length);
+    }
+
+    int longest() {
+        return longest;
+    }
+
+    /** The shortest length that such a share of the examples does not exceed; 0 where there are none. */
+    int within(double share) {
+        long wanted = (long) Math.ceil(share * count);
+        long seen = 0;
+        for (int length = 0; length <= longest; length++) {
+            seen += byLength[length];
+            if (seen >= wanted) {
+                return length;
+            }
+        }
+        return longest;
+    }
+}

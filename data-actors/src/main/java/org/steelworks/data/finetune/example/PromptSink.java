@@ -1,0 +1,52 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.data.shard.RowFolder;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Prompts with what their reward needs. */
+final class PromptSink implements RowSink {
+    private final SetPlace place;
+    private final RowSpool spool;
+    private int longest;
+
+    PromptSink(SetPlace place) throws IOException {
+        this.place = place;
+        this.spool = new RowSpool(place.out().resolve(place.name() + ".prompts"));
+    }
+
+    @Override
+    public void add(Outcome.Used example) throws IOException {
+        spool.add(example);
+        int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
+        longest = Math.max(longest, PromptSample.length(example.rows().get(0).length, bytes));
+    }
+
+    /** Numbers that the longest sample needs. */
+    int longest() {
+        return longest;
+    }
+
+    @Override
+    public long examples() {
+        return spool.examples();
+    }
+
+    @Override
+    public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
+        try (RowFolder folder =
+                new RowFolder(place.folder(), place.tokenizer(), sampleLength, MarkedToken.padding(place.pad()))) {
+            spool.forEach((rows, fields) -> folder.add(PromptSample.of(rows[0], fields, sampleLength)));
+            folder.publish(tokenizer);
+            return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), folder.rows(), 0);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        spool.close();
+    }
+}

@@ -1,0 +1,136 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * How long the rows of a fine-tuning run are. A micro-batch is padded to its longest row, so time and memory follow these lengths
+ * and not {@code data.sequence_length}. A preference pair counts as one row with the length of its longer side.
+ */
+public final class RowLengths {
+    /** Examples that are read of each source. Encoding them takes seconds, and a larger sample changes an estimate little. */
+    private static final int MAX_EXAMPLES = 20_000;
+
+    /** Weight in the mixture by length in tokens. */
+    private final NavigableMap<Integer, Double> weights = new TreeMap<>();
+
+    private long rows;
+    private boolean complete = true;
+
+    /** The rows that a run trains on, and those that it validates with. */
+    public record Sides(RowLengths train, RowLengths validation) {}
+
+    /** Ends the reading of a source. */
+    private static final class SampleFull extends IOException {
+        private static final long serialVersionUID = 1;
+    }
+
+    private RowLengths() {}
+
+    /** Encodes the first examples of each source, and packs them where the run does. Writes nothing. */
+    public static Sides sample(RowsRequest request) throws IOException {
+        return sample(request, MAX_EXAMPLES);
+    }
+
+    static Sides sample(RowsRequest request, int maxExamples) throws IOException {
+        Sides sides = new Sides(new RowLengths(), new RowLengths());
+        try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
+            ExampleStream stream = new ExampleStream(
+                    request,
+                    ChatCoders.of(request, tokenizer),
+                    Runtime.getRuntime().availableProcessors());
+            for (ExamplesSpec.Source source : request.examples().train()) {
+                read(request, stream, source, request.examples().validationShare(), maxExamples, sides);
+            }
+            for (ExamplesSpec.Source source : request.examples().validation()) {
+                read(request, stream, source, 1, maxExamples, sides);
+            }
+        }
+        return sides;
+    }
+
+    private static void read(
+            RowsRequest request,
+            ExampleStream stream,
+            ExamplesSpec.Source source,
+            double heldOutShare,
+            int maxExamples,
+            Sides sides)
+            throws IOException {
+        List<Integer> train = new ArrayList<>();
+        List<Integer> heldOut = new ArrayList<>();
+        try {
+            stream.forEach(source, (file, outcome) -> {
+                if (outcome instanceof Outcome.Used example) {
+                    if (train.size() + heldOut.size() == maxExamples) {
+                        throw new SampleFull();
+                    }
+                    int length = example.rows().stream()
+                            .mapToInt(row -> row.length)
+                            .max()
+                            .orElseThrow();
+                    (QuestionHash.isHeldOut(example.question(), heldOutShare) ? heldOut : train).add(length);
+                }
+            });
+        } catch (SampleFull full) {
+            sides.train.complete &= heldOutShare == 1;
+            sides.validation.complete &= heldOutShare == 0;
+        }
+        sides.train.add(rows(request, train), source.weight());
+        sides.validation.add(rows(request, heldOut), source.weight());
+    }
+
+    private static List<Integer> rows(RowsRequest request, List<Integer> examples) {
+        if (!request.examples().packed()) {
+            return examples;
+        }
+        RowPacker packer = new RowPacker(request.sequenceLength());
+        List<Integer> rows = new ArrayList<>();
+        for (int length : examples) {
+            int[] full = packer.add(new int[length]);
+            if (full != null) {
+                rows.add(full.length);
+            }
+        }
+        packer.rest().forEach(row -> rows.add(row.length));
+        return rows;
+    }
+
+    private void add(List<Integer> lengths, double weight) {
+        rows += lengths.size();
+        lengths.forEach(length -> weights.merge(length, weight / lengths.size(), Double::sum));
+    }
+
+    /** Whether no row was found. */
+    public boolean isEmpty() {
+        return rows == 0;
+    }
+
+    /** The number of rows; empty where only a part of them was read. */
+    public OptionalLong count() {
+        return complete ? OptionalLong.of(rows) : OptionalLong.empty();
+    }
+
+    /** Expected length of the longest of {@code draws} rows that are drawn at random; 0 where there are none. */
+    public double longestOf(double draws) {
+        double total =
+                weights.values().stream().mapToDouble(Double::doubleValue).sum();
+        double cumulative = 0;
+        double below = 0;
+        double expected = 0;
+        for (var entry : weights.entrySet()) {
+            cumulative += entry.getValue();
+            boolean last = entry.getKey().equals(weights.lastKey());
+            double upTo = last ? 1 : StrictMath.pow(cumulative / total, draws);
+            expected += entry.getKey() * (upTo - below);
+            below = upTo;
+        }
+        return expected;
+    }
+}

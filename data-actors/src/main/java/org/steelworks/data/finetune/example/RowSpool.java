@@ -1,0 +1,69 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Keeps what becomes of examples in a file until all of them are known to be sound. Not thread-safe. */
+final class RowSpool implements AutoCloseable {
+    /** Hears what was kept, in its order. */
+    interface Kept {
+        void example(int[][] rows, String fields) throws IOException;
+    }
+
+    private final Path file;
+    private final DataOutputStream out;
+    private long examples;
+
+    RowSpool(Path file) throws IOException {
+        this.file = file;
+        this.out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file), 1 << 16));
+    }
+
+    void add(Outcome.Used example) throws IOException {
+        out.writeInt(example.rows().size());
+        for (int[] row : example.rows()) {
+            out.writeInt(row.length);
+            for (int token : row) {
+                out.writeInt(token);
+            }
+        }
+        byte[] fields =
+                example.fields() == null ? new byte[0] : example.fields().getBytes(StandardCharsets.UTF_8);
+        out.writeInt(fields.length);
+        out.write(fields);
+        examples++;
+    }
+
+    long examples() {
+        return examples;
+    }
+
+    void forEach(Kept kept) throws IOException {
+        out.flush();
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
+            for (long i = 0; i < examples; i++) {
+                int[][] rows = new int[in.readInt()][];
+                for (int row = 0; row < rows.length; row++) {
+                    rows[row] = new int[in.readInt()];
+                    for (int token = 0; token < rows[row].length; token++) {
+                        rows[row][token] = in.readInt();
+                    }
+                }
+                byte[] fields = in.readNBytes(in.readInt());
+                kept.example(rows, new String(fields, StandardCharsets.UTF_8));
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        out.close();
+        Files.deleteIfExists(file);
+    }
+}

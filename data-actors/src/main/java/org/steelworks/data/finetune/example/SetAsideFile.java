@@ -1,0 +1,62 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Keeps the rows that are no examples, a line each, and the first of them for a message. There is no file where none is bad. */
+final class SetAsideFile implements AutoCloseable {
+    static final String NAME = "quarantine.jsonl";
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private final Path file;
+    private BufferedWriter writer;
+    private String first = "";
+
+    SetAsideFile(Path folder) {
+        this.file = folder.resolve(NAME);
+    }
+
+    void add(ExampleFile source, Outcome.SetAside row) {
+        if (first.isEmpty()) {
+            first = place(source, row);
+        }
+        ObjectNode json = JSON.createObjectNode().put("file", source.path().toString());
+        json.put("line", row.line()).put("field", row.field()).put("cause", row.cause());
+        json.put("problem", row.problem()).put("expected", row.expected()).put("excerpt", row.excerpt());
+        try {
+            if (writer == null) {
+                writer = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
+            }
+            writer.write(json + "\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(file + ": a bad row cannot be recorded", e);
+        }
+    }
+
+    /** A row and what is wrong with it, for people. */
+    static String place(ExampleFile source, Outcome.SetAside row) {
+        return source.place(row.line()) + ": " + row.problem();
+    }
+
+    /** The first bad row; empty where there is none. */
+    String first() {
+        return first;
+    }
+
+    Path file() {
+        return file;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (writer != null) {
+            writer.close();
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** Fine-tuning data: converting public datasets, and encoding examples as rows. */
+package org.steelworks.data.finetune;

@@ -1,2 +1,0 @@
-/** Which files of a folder are text, and how each is read. */
-package org.steelworks.data.input;

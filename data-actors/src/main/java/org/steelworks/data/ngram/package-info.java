@@ -1,2 +1,0 @@
-/** N-gram language models in ARPA's text form and in KenLM's binary forms, scored as KenLM does. */
-package org.steelworks.data.ngram;

@@ -1,0 +1,97 @@
+package org.steelworks.data.pack;
+
+import java.io.IOException;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.Container;
+import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.RecordParser;
+import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.text.encoding.Encoding;
+
+/** The texts of one file that is packed, read like those that are cleaned. */
+final class PackInput {
+    private static final int REPORT_EVERY_ROWS = 256;
+    /** What cleaning writes: a text in {@code text}, which may be empty. */
+    private static final RawParser PLAIN = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
+    /** Of files that are not read line by line. */
+    private static final int LONGEST_DOCUMENT = 64 << 20;
+
+    /**
+     * What a row gives: a text, or the reason why there is none; neither for one that is blank.
+     *
+     * @param text or null
+     * @param reject or null
+     */
+    record Row(String text, Reject reject) {}
+
+    private final InputFiles.Input file;
+    private final FormatScan.Found found;
+
+    private PackInput(InputFiles.Input file, FormatScan.Found found) {
+        this.file = file;
+        this.found = found;
+    }
+
+    static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
+        FormatScan.Found found = fields == FieldRule.WANJUAN
+                ? new FormatScan.Found(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
+                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.USUAL, LineReader.LONGEST_LINE)
+                        .found();
+        return new PackInput(file, found);
+    }
+
+    /**
+     * Reads to the end.
+     *
+     * @param progress hears the bytes read from disk, now and then
+     */
+    void forEach(Consumer<Row> rows, LongConsumer progress) throws IOException {
+        RawParser parser = found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
+        int longest = found.container() == Container.LINES ? LineReader.LONGEST_LINE : LONGEST_DOCUMENT;
+        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
+        OpenRecords open = OpenRecords.open(
+                file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
+        try (RecordSource records = open.records()) {
+            long read = 0;
+            for (RawLine line = records.next(); line != null; line = records.next()) {
+                if (line.last() && !line.problem().isEmpty()) {
+                    // Training on a part of the data is nobody's wish.
+                    throw new IOException(line.problem());
+                }
+                rows.accept(row(parser, line));
+                if (++read % REPORT_EVERY_ROWS == 0) {
+                    progress.accept(open.bytesRead().getAsLong());
+                }
+            }
+            for (long blank = records.blankLines(); blank > 0; blank--) {
+                rows.accept(new Row(null, null));
+            }
+        }
+    }
+
+    private Row row(RawParser parser, RawLine line) {
+        RawRecord record = found.format() == RawFormat.RECORDS ? PLAIN.parse(line) : parser.parse(line);
+        if (found.format() == RawFormat.RECORDS && !(record instanceof RawRecord.Text)) {
+            record = parser.parse(line);
+        }
+        if (record instanceof RawRecord.Text text) {
+            return new Row(text.text(), null);
+        }
+        String reason = record instanceof RawRecord.Malformed malformed
+                ? malformed.reason()
+                : record instanceof RawRecord.Skipped skipped ? skipped.reason() : "text is null";
+        return new Row(null, new Reject(file.name(), line.number(), reason, RecordParser.excerpt(line)));
+    }
+}

@@ -1,0 +1,154 @@
+package org.steelworks.data.pack;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.RawFile;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.shard.format.Packer;
+import org.steelworks.data.shard.format.RemainderRule;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Packs a list of files into one series of shards: all files by the corrected rules, one process's share by the original's. */
+final class PackProcess {
+    private static final long REPORT_EVERY_ROWS = 256;
+
+    /** What is shared by the processes of one packing. */
+    record Shared(PackSpec spec, OrderedEncoder encoder, Quarantine quarantine, Tally tally) {}
+
+    private final Shared shared;
+    private final Packer packer;
+    private final int[] documentEnd;
+    private final PackRules rules;
+    private final List<String> group = new ArrayList<>();
+    private String stopReason = "";
+
+    /** @param documentEnd ids that follow each document */
+    PackProcess(Shared shared, Packer packer, int[] documentEnd) {
+        this.shared = shared;
+        this.packer = packer;
+        this.documentEnd = documentEnd;
+        this.rules = shared.spec().rules();
+    }
+
+    /** Packs the files; the result is what became of the remainder. */
+    RemainderRule.Decision run(List<InputFiles.Input> files, RemainderRule remainder) throws IOException {
+        for (InputFiles.Input file : files) {
+            if (stopped()) {
+                shared.quarantine().add(new Reject(file.name(), 0, "the file was not read: " + stopReason, ""));
+            } else {
+                read(file);
+            }
+            shared.tally().fileDone(file, packer.sealed());
+        }
+        shared.encoder().flush(this::append);
+        RemainderRule.Decision decision = packer.finish(remainder, stopped());
+        shared.tally().processDone(packer.sealed());
+        return decision;
+    }
+
+    private boolean stopped() {
+        return !stopReason.isEmpty();
+    }
+
+    private void read(InputFiles.Input file) throws IOException {
+        if (rules instanceof PackRules.Corrected corrected) {
+            try {
+                PackInput.open(file, corrected.fields()).forEach(this::take, read -> {
+                    shared.tally().report(file, read, packer.sealed());
+                });
+            } catch (FormatScan.NotRead e) {
+                shared.quarantine().add(new Reject(file.name(), 0, "the file was not read: " + e.getMessage(), ""));
+            } catch (IOException e) {
+                throw unreadable(file, e);
+            }
+            return;
+        }
+        RawFile.Counted counted = RawFile.open(file.path(), 0);
+        try (LineReader lines = new LineReader(RawFile.unpacked(file.name(), counted))) {
+            for (LineReader.Line line = lines.next(); line != null && !stopped(); line = lines.next()) {
+                row(file, line);
+                if (line.number() % REPORT_EVERY_ROWS == 0) {
+                    shared.tally().report(file, counted.count(), packer.sealed());
+                }
+            }
+        } catch (IOException e) {
+            throw unreadable(file, e);
+        }
+        if (!stopped()) {
+            release(file, 0);
+        }
+    }
+
+    private static IOException unreadable(InputFiles.Input file, IOException e) {
+        return new IOException(
+                file.path() + ": cannot be read (" + e.getMessage() + "); repair or remove it, then pack again", e);
+    }
+
+    private void take(PackInput.Row row) {
+        if (row.reject() != null) {
+            shared.quarantine().add(row.reject());
+        } else if (row.text() == null) {
+            shared.tally().blankLine();
+        } else {
+            shared.encoder().add(row.text(), this::append);
+        }
+    }
+
+    /** One row by the original's rules. */
+    private void row(InputFiles.Input file, LineReader.Line line) {
+        FieldRule.Row row =
+                line.isReadable() ? rules.fields().read(line.text()) : new FieldRule.Unusable(line.problem(), true);
+        if (row instanceof FieldRule.Unusable unusable) {
+            unusable(file, line, unusable);
+            return;
+        }
+        String text = ((FieldRule.Text) row).text();
+        group.add(text);
+        // The original counts the rows of a file that it accepted, so a group never spans files.
+        if (group.size() == ((PackRules.Original) rules).groupRows()) {
+            release(file, line.number());
+        }
+    }
+
+    private void unusable(InputFiles.Input file, LineReader.Line line, FieldRule.Unusable row) {
+        shared.quarantine().add(new Reject(file.name(), line.number(), row.reason(), line.text()));
+        if (row.stops()) {
+            stop(file, line.number(), row.reason());
+        }
+    }
+
+    /** Encodes the rows held back; by the original's rules one that cannot be encoded stops the process. */
+    private void release(InputFiles.Input file, long line) {
+        for (String text : group) {
+            if (Tokenizer.unpairedSurrogate(text) >= 0) {
+                stop(file, line, "a text of the group holds half of a surrogate pair");
+                return;
+            }
+        }
+        for (String text : group) {
+            shared.encoder().add(text + PackRules.Original.DOCUMENT_END, this::append);
+        }
+        group.clear();
+    }
+
+    private void stop(InputFiles.Input file, long line, String reason) {
+        stopReason = "the process stopped at " + file.name() + ", line " + line + " (" + reason + ")";
+        shared.quarantine()
+                .add(new Reject(
+                        file.name(),
+                        line,
+                        "by the original's rules " + stopReason + ": " + group.size()
+                                + " accepted rows before it and all rows after it were not packed",
+                        ""));
+        group.clear();
+    }
+
+    private void append(int[] ids) {
+        packer.append(ids);
+        packer.append(documentEnd);
+        shared.tally().document(ids.length + documentEnd.length);
+    }
+}

@@ -1,0 +1,16 @@
+package org.steelworks.data.read;
+
+import java.io.IOException;
+import java.io.InputStream;
+
+/** A stream whose bytes come in blocks; a single one is a block of its own. */
+abstract class BlockStream extends InputStream {
+    @Override
+    public final int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+    }
+
+    @Override
+    public abstract int read(byte[] into, int from, int length) throws IOException;
+}

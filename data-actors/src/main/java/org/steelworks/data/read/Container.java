@@ -1,0 +1,112 @@
+package org.steelworks.data.read;
+
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.text.encoding.Encoding;
+import org.steelworks.text.encoding.Transcoded;
+
+/** How the records of a raw file lie in it. */
+public enum Container {
+    /** One a line. */
+    LINES,
+    /** Plain text between blank lines. */
+    PARAGRAPHS,
+    /** The elements of one JSON array. */
+    ARRAY,
+    /** Lines of the jsonl files in a tar archive. */
+    ARCHIVE,
+    /** Rows of a Parquet file. */
+    TABLE,
+    /** JSON values one behind the other, each on several lines. */
+    VALUES,
+    /** Rows of text with separators, below a header. */
+    CSV,
+    /** Plain text that is one document. */
+    WHOLE,
+    /** A web page, which is one document. */
+    HTML,
+    /** Another form of a document that has to be taken out of the file. */
+    OFFICE;
+
+    static final byte[] TABLE_MARK = "PAR1".getBytes(StandardCharsets.US_ASCII);
+
+    private static final int LOOKED_AT = 4096;
+    private static final Pattern SEPARATED = Pattern.compile("\\.(csv|tsv)(\\.(gz|zst|bz2|xz|zip))?\\z");
+    /** An object that goes on in the next line: one that is whole ends its line with its bracket. */
+    private static final Pattern OPEN_VALUE = Pattern.compile("\\{([^\\r\\n]*[{\\[,])?[ \\t]*\\r?\\n");
+
+    /**
+     * How a file is to be read: as its content says, or, by the original's rules, as its data set is.
+     *
+     * @param name decides on compression and archives
+     * @param format may be {@link RawFormat#AUTO}, then plain text is not told from lines
+     */
+    public static Container of(String name, Path path, RawFormat format, Encoding encoding, ReadingRules rules)
+            throws IOException {
+        String small = name.toLowerCase(Locale.ROOT);
+        if (small.endsWith(".tar.gz") || small.endsWith(".tgz")) {
+            return ARCHIVE;
+        }
+        if (rules == ReadingRules.COMPAT && format != RawFormat.AUTO && format != RawFormat.JSONL) {
+            return ofSet(format);
+        }
+        if (format.isPlainText()) {
+            return ofSet(format);
+        }
+        byte[] start = start(name, path, encoding);
+        if (Arrays.equals(start, 0, Math.min(start.length, TABLE_MARK.length), TABLE_MARK, 0, TABLE_MARK.length)) {
+            return TABLE;
+        }
+        if (SEPARATED.matcher(small).find()) {
+            return CSV;
+        }
+        String text = text(start);
+        return text.startsWith("[") ? ARRAY : OPEN_VALUE.matcher(text).lookingAt() ? VALUES : LINES;
+    }
+
+    /** Whether a file may be cut into parts that are read on their own. */
+    public boolean isDivisible(String name) {
+        return this == TABLE || (this == LINES && !RawFile.isCompressed(name));
+    }
+
+    /** Whether all records of a file are parts of one document, cut because it is long. */
+    public boolean isOneDocument() {
+        return this == WHOLE || this == HTML || this == OFFICE;
+    }
+
+    private static Container ofSet(RawFormat format) {
+        return switch (format) {
+            case WIKI -> ARRAY;
+            case ZHIHU, STARCODER -> TABLE;
+            case TXT -> PARAGRAPHS;
+            case DOCUMENT -> WHOLE;
+            case PAGE -> HTML;
+            case OFFICE -> OFFICE;
+            default -> LINES;
+        };
+    }
+
+    private static byte[] start(String name, Path path, Encoding encoding) throws IOException {
+        InputStream unpacked = RawFile.unpacked(name, RawFile.open(path, 0));
+        try (InputStream in = new BufferedInputStream(Transcoded.of(unpacked, encoding), LOOKED_AT)) {
+            return in.readNBytes(LOOKED_AT);
+        } catch (DamagedInput e) {
+            // Reading tells what is wrong, with the file's place in the quarantine.
+            return new byte[0];
+        }
+    }
+
+    private static String text(byte[] start) {
+        String text = new String(start, StandardCharsets.UTF_8);
+        return (text.startsWith("\uFEFF") ? text.substring(1) : text).stripLeading();
+    }
+}

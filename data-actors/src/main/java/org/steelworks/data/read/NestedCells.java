@@ -1,0 +1,171 @@
+package org.steelworks.data.read;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.ConvertedType;
+import org.apache.parquet.format.FieldRepetitionType;
+import org.apache.parquet.format.SchemaElement;
+import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.RowBytes;
+
+/**
+ * A column whose cells are lists or structures, as Parquet keeps them: every innermost value in a column of its own, with how
+ * deep it is there and at which depth it repeats. Not thread-safe.
+ */
+final class NestedCells implements TableCells {
+    /** Finds the values of a path. */
+    interface Chunks {
+        ColumnMetaData of(List<String> path) throws DamagedInput;
+    }
+
+    /**
+     * A part of a cell.
+     *
+     * @param defined depth of a value that is there
+     * @param repeated depth at which it repeats, its own where it does
+     * @param values null for what has parts
+     */
+    private record Part(SchemaElement element, int defined, int repeated, List<Part> parts, TableColumn values) {
+        boolean isRepeated() {
+            return element.getRepetition_type() == FieldRepetitionType.REPEATED;
+        }
+
+        /** Whose elements are in a structure that only says that they repeat. */
+        boolean isList() {
+            return element.getConverted_type() == ConvertedType.LIST
+                    && parts.size() == 1
+                    && parts.get(0).isRepeated();
+        }
+
+        /** Its innermost value that comes first; its levels are those of all. */
+        TableColumn first() {
+            return values != null ? values : parts.get(0).first();
+        }
+    }
+
+    private final FileChannel file;
+    private final List<SchemaElement> tree;
+    private final Chunks chunks;
+    private final String writer;
+    private final int longestPage;
+    private final List<TableColumn> all = new ArrayList<>();
+    private final Part whole;
+    private int next;
+
+    /** Reads the first pages. Damage leaves as a {@link DamagedInput} or as any runtime exception. */
+    NestedCells(FileChannel file, TableFooter.Column column, Chunks chunks, String writer, int longestPage)
+            throws IOException {
+        this.file = file;
+        this.tree = column.tree();
+        this.chunks = chunks;
+        this.writer = writer;
+        this.longestPage = longestPage;
+        this.whole = part(List.of(), 0, 0);
+    }
+
+    private Part part(List<String> above, int defined, int repeated) throws IOException {
+        SchemaElement element = tree.get(next++);
+        List<String> path = new ArrayList<>(above);
+        path.add(element.getName());
+        boolean repeats = element.getRepetition_type() == FieldRepetitionType.REPEATED;
+        int itsDefined = defined + (element.getRepetition_type() == FieldRepetitionType.REQUIRED ? 0 : 1);
+        int itsRepeated = repeated + (repeats ? 1 : 0);
+        if (!element.isSetNum_children() || element.getNum_children() == 0) {
+            TableColumn values =
+                    new TableColumn(file, path, element, itsRepeated, itsDefined, chunks.of(path), writer, longestPage);
+            all.add(values);
+            return new Part(element, itsDefined, itsRepeated, List.of(), values);
+        }
+        List<Part> parts = new ArrayList<>();
+        for (int i = 0; i < element.getNum_children(); i++) {
+            parts.add(part(path, itsDefined, itsRepeated));
+        }
+        return new Part(element, itsDefined, itsRepeated, parts, null);
+    }
+
+    @Override
+    public void writeTo(RowBytes row) {
+        row.key(whole.element().getName());
+        write(whole, row);
+    }
+
+    private void write(Part part, RowBytes row) {
+        if (!part.isRepeated()) {
+            one(part, row);
+            return;
+        }
+        row.mark('[');
+        if (part.first().depth() < part.defined()) {
+            skip(part);
+        } else {
+            one(part, row);
+            while (part.first().repetition() == part.repeated()) {
+                row.mark(',');
+                one(part, row);
+            }
+        }
+        row.mark(']');
+    }
+
+    private void one(Part part, RowBytes row) {
+        if (part.first().depth() < part.defined()) {
+            skip(part);
+            row.literal("null");
+        } else if (part.values() != null) {
+            part.values().writeValue(row);
+        } else if (part.isList()) {
+            elements(part.parts().get(0), row);
+        } else {
+            structure(part, row);
+        }
+    }
+
+    /** Elements are the parts of a structure that repeats, or, as older writers have it, that structure. */
+    private void elements(Part repeating, RowBytes row) {
+        boolean wrapped =
+                repeating.parts().size() == 1 && !repeating.element().getName().equals("array");
+        if (!wrapped) {
+            write(repeating, row);
+            return;
+        }
+        row.mark('[');
+        if (repeating.first().depth() < repeating.defined()) {
+            skip(repeating);
+        } else {
+            write(repeating.parts().get(0), row);
+            while (repeating.first().repetition() == repeating.repeated()) {
+                row.mark(',');
+                write(repeating.parts().get(0), row);
+            }
+        }
+        row.mark(']');
+    }
+
+    private void structure(Part part, RowBytes row) {
+        row.mark('{');
+        for (int i = 0; i < part.parts().size(); i++) {
+            if (i > 0) {
+                row.mark(',');
+            }
+            row.label(part.parts().get(i).element().getName());
+            write(part.parts().get(i), row);
+        }
+        row.mark('}');
+    }
+
+    /** What is not there has one place in each column all the same. */
+    private static void skip(Part part) {
+        if (part.values() != null) {
+            part.values().skip();
+        }
+        part.parts().forEach(NestedCells::skip);
+    }
+
+    @Override
+    public long takeBytesRead() {
+        return all.stream().mapToLong(TableColumn::takeBytesRead).sum();
+    }
+}

@@ -1,0 +1,183 @@
+package org.steelworks.data.read;
+
+import com.github.luben.zstd.ZstdInputStream;
+import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
+import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
+import org.steelworks.data.read.record.DamagedInput;
+import org.tukaani.xz.XZInputStream;
+
+/** Opens raw files, plain or compressed, from a record border on. */
+public final class RawFile {
+    /** Bytes a compressed file may unpack to whatever its size. */
+    static final long UNPACKED_FLOOR = 256L << 20;
+
+    /** Beyond the floor, how often its own size a compressed file may unpack to; text reaches 5 to 20. */
+    static final long UNPACKED_RATIO = 200;
+
+    private static final int BUFFER_BYTES = 1 << 16;
+    private static final Pattern PACKED = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
+    /** A window of 2 GiB, the largest that zstd has; xz may take as much. */
+    private static final int WINDOW_LOG = 31;
+
+    private static final int XZ_KIB = 2 << 20;
+
+    private RawFile() {}
+
+    /** Whether the file has to be read from its beginning. */
+    public static boolean isCompressed(String name) {
+        return PACKED.matcher(name).find();
+    }
+
+    /** Counts the bytes read from disk, for progress. */
+    public static final class Counted extends FilterInputStream {
+        private long count;
+        private boolean failed;
+
+        Counted(InputStream in) {
+            super(in);
+        }
+
+        public long count() {
+            return count;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+        }
+
+        @Override
+        public int read(byte[] into, int from, int length) throws IOException {
+            try {
+                int read = super.read(into, from, length);
+                count += Math.max(read, 0);
+                return read;
+            } catch (IOException e) {
+                failed = true;
+                throw e;
+            }
+        }
+    }
+
+    /** The file's bytes as they lie on disk, from {@code start} on. */
+    public static Counted open(Path path, long start) throws IOException {
+        FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
+        try {
+            channel.position(start);
+            return new Counted(new BufferedInputStream(Channels.newInputStream(channel), BUFFER_BYTES));
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * The unpacked bytes. Damage and an unreasonable size after unpacking surface while reading, as faults of the content.
+     *
+     * @param name decides on the compression
+     */
+    public static InputStream unpacked(String name, Counted packed) {
+        return isCompressed(name) ? new Unpacked(name, packed) : packed;
+    }
+
+    /**
+     * Passes over the record that {@code in} stands in the middle of.
+     *
+     * @param most bytes to look for its end
+     * @return bytes passed over; the next byte is at a record border unless {@code most} were passed over
+     */
+    public static long skipToBorder(InputStream in, long most) throws IOException {
+        long skipped = 0;
+        while (skipped < most) {
+            int b = in.read();
+            if (b < 0) {
+                return most;
+            }
+            skipped++;
+            if (b == '\n') {
+                return skipped;
+            }
+        }
+        return most;
+    }
+
+    private static final class Unpacked extends BlockStream {
+        private final String name;
+        private final Counted packed;
+        private InputStream in;
+        private long count;
+        /** Told at every further attempt: whoever looked ahead does not hide it from whoever reads. */
+        private DamagedInput damage;
+
+        Unpacked(String name, Counted packed) {
+            this.name = name;
+            this.packed = packed;
+        }
+
+        @Override
+        public int read(byte[] into, int from, int length) throws IOException {
+            if (damage != null) {
+                throw damage;
+            }
+            try {
+                if (in == null) {
+                    in = opened();
+                }
+                int read = in.read(into, from, length);
+                count += Math.max(read, 0);
+                if (count > UNPACKED_FLOOR + UNPACKED_RATIO * packed.count()) {
+                    throw new DamagedInput("the file unpacks to more than " + UNPACKED_RATIO
+                            + " times its size; the rest was not read");
+                }
+                return read;
+            } catch (DamagedInput e) {
+                damage = e;
+                throw e;
+            } catch (IOException e) {
+                if (packed.failed) {
+                    throw e;
+                }
+                damage = new DamagedInput(
+                        "the compressed data is damaged (" + e.getMessage() + "); the rest was not read");
+                throw damage;
+            }
+        }
+
+        /** All members of a packed file, one behind the other. */
+        private InputStream opened() throws IOException {
+            String small = name.toLowerCase(Locale.ROOT);
+            if (small.endsWith(".zst")) {
+                return new ZstdInputStream(packed).setLongMax(WINDOW_LOG);
+            }
+            if (small.endsWith(".bz2")) {
+                return new BZip2CompressorInputStream(new BufferedInputStream(packed, BUFFER_BYTES), true);
+            }
+            if (small.endsWith(".zip")) {
+                return new ZippedFile(packed);
+            }
+            return small.endsWith(".xz")
+                    ? new XZInputStream(packed, XZ_KIB)
+                    : new GzipCompressorInputStream(packed, true);
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (in == null) {
+                packed.close();
+            } else {
+                in.close();
+            }
+        }
+    }
+}

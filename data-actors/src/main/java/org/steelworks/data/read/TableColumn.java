@@ -1,0 +1,140 @@
+package org.steelworks.data.read;
+
+import com.fasterxml.jackson.core.io.NumberOutput;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.util.List;
+import org.apache.parquet.ParquetRuntimeException;
+import org.apache.parquet.VersionParser;
+import org.apache.parquet.column.ColumnDescriptor;
+import org.apache.parquet.column.ColumnReader;
+import org.apache.parquet.column.impl.ColumnReaderImpl;
+import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.FieldRepetitionType;
+import org.apache.parquet.format.SchemaElement;
+import org.apache.parquet.io.api.PrimitiveConverter;
+import org.apache.parquet.schema.PrimitiveType;
+import org.apache.parquet.schema.PrimitiveType.PrimitiveTypeName;
+import org.apache.parquet.schema.Type.Repetition;
+import org.steelworks.data.read.record.RowBytes;
+
+/** The values of one column of a row group, in the order of the rows. Not thread-safe. */
+final class TableColumn implements TableCells {
+    private final String name;
+    private final PrimitiveTypeName kind;
+    private final int present;
+    private final ColumnPages pages;
+    private final ColumnReader values;
+
+    /** A column of single values. */
+    TableColumn(FileChannel file, TableFooter.Column column, ColumnMetaData chunk, String writer, int longestPage)
+            throws IOException {
+        this(
+                file,
+                List.of(column.name()),
+                column.element(),
+                0,
+                column.element().getRepetition_type() == FieldRepetitionType.OPTIONAL ? 1 : 0,
+                chunk,
+                writer,
+                longestPage);
+    }
+
+    /**
+     * Reads the first page. Damage leaves as a {@link org.steelworks.data.read.record.DamagedInput} or as any runtime exception.
+     *
+     * @param repeated greatest depth at which values repeat
+     * @param present depth of a value that is there
+     */
+    TableColumn(
+            FileChannel file,
+            List<String> path,
+            SchemaElement element,
+            int repeated,
+            int present,
+            ColumnMetaData chunk,
+            String writer,
+            int longestPage)
+            throws IOException {
+        boolean optional = element.getRepetition_type() == FieldRepetitionType.OPTIONAL;
+        this.name = element.getName();
+        this.kind = kind(chunk);
+        this.present = present;
+        this.pages = new ColumnPages(file, chunk, longestPage);
+        PrimitiveType type = new PrimitiveType(
+                optional ? Repetition.OPTIONAL : Repetition.REQUIRED, kind, element.getType_length(), name);
+        this.values = new ColumnReaderImpl(
+                new ColumnDescriptor(path.toArray(String[]::new), type, repeated, present),
+                pages,
+                new PrimitiveConverter() {},
+                version(writer));
+    }
+
+    @Override
+    public void writeTo(RowBytes row) {
+        row.key(name);
+        writeValue(row);
+    }
+
+    /** Adds the value without a name, and goes to the next one. */
+    void writeValue(RowBytes row) {
+        if (values.getCurrentDefinitionLevel() < present) {
+            row.literal("null");
+        } else {
+            switch (kind) {
+                case BINARY, FIXED_LEN_BYTE_ARRAY ->
+                    row.string(values.getBinary().getBytesUnsafe());
+                case INT32 -> row.literal(Integer.toString(values.getInteger()));
+                case INT64 -> row.literal(Long.toString(values.getLong()));
+                // Float.toString and Double.toString print other digits since Java 19
+                case FLOAT -> row.literal(NumberOutput.toString(values.getFloat(), true));
+                case DOUBLE -> row.literal(NumberOutput.toString(values.getDouble(), true));
+                case BOOLEAN -> row.literal(Boolean.toString(values.getBoolean()));
+                case INT96 -> row.literal("null");
+            }
+        }
+        values.consume();
+    }
+
+    /** How deep the current value, or what is in place of it, lies. */
+    int depth() {
+        return values.getCurrentDefinitionLevel();
+    }
+
+    /** At which depth the current value goes on with what the last one was in; 0 for another row. */
+    int repetition() {
+        return values.getCurrentRepetitionLevel();
+    }
+
+    /** Goes on where there is no value. */
+    void skip() {
+        values.consume();
+    }
+
+    @Override
+    public long takeBytesRead() {
+        return pages.takeBytesRead();
+    }
+
+    private static PrimitiveTypeName kind(ColumnMetaData chunk) {
+        return switch (chunk.getType()) {
+            case BOOLEAN -> PrimitiveTypeName.BOOLEAN;
+            case INT32 -> PrimitiveTypeName.INT32;
+            case INT64 -> PrimitiveTypeName.INT64;
+            case INT96 -> PrimitiveTypeName.INT96;
+            case FLOAT -> PrimitiveTypeName.FLOAT;
+            case DOUBLE -> PrimitiveTypeName.DOUBLE;
+            case BYTE_ARRAY -> PrimitiveTypeName.BINARY;
+            case FIXED_LEN_BYTE_ARRAY -> PrimitiveTypeName.FIXED_LEN_BYTE_ARRAY;
+        };
+    }
+
+    /** Some early writers had faults that a reader must know of; an unknown writer is taken for a sound one. */
+    private static VersionParser.ParsedVersion version(String writer) {
+        try {
+            return writer == null ? null : VersionParser.parse(writer);
+        } catch (VersionParser.VersionParseException | ParquetRuntimeException e) {
+            return null;
+        }
+    }
+}

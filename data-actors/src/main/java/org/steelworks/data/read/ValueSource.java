@@ -1,0 +1,83 @@
+package org.steelworks.data.read;
+
+import java.io.IOException;
+import java.io.InputStream;
+import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RecordSource;
+
+/**
+ * JSON values one behind the other, each on as many lines as it likes. Strings and brackets alone say where one ends.
+ * Not thread-safe.
+ */
+final class ValueSource implements RecordSource {
+    private static final int END = ByteCursor.END;
+
+    private final ByteCursor in;
+    private final int longest;
+    private long line = 1;
+    private long values;
+    private boolean ended;
+
+    /** @param longest longest value read, in bytes */
+    ValueSource(InputStream in, int longest) {
+        this.in = new ByteCursor(in);
+        this.longest = longest;
+    }
+
+    @Override
+    public RawLine next() throws IOException {
+        if (ended) {
+            return null;
+        }
+        JsonValueBytes value = new JsonValueBytes(longest);
+        try {
+            int c = read();
+            // Blanks, commas and a byte order mark stand between values.
+            while (c != END && (c <= ' ' || c == ',' || c == 0xEF || c == 0xBB || c == 0xBF)) {
+                c = read();
+            }
+            long begun = line;
+            while (c != END) {
+                value.add(c);
+                if (value.isClosed()) {
+                    return record(begun, value, value.problem(), false);
+                }
+                c = read();
+            }
+            ended = true;
+            return value.length() == 0
+                    ? null
+                    : record(begun, value, "the file ends in the middle of a JSON value", true);
+        } catch (DamagedInput e) {
+            ended = true;
+            return record(line, value, e.getMessage(), true);
+        }
+    }
+
+    private RawLine record(long begun, JsonValueBytes value, String problem, boolean last) {
+        byte[] bytes = problem.isEmpty() ? value.bytes() : RawLine.excerpt(value.bytes());
+        return new RawLine(begun, values++, bytes, problem, last);
+    }
+
+    private int read() throws IOException {
+        int c = in.read();
+        line += c == '\n' ? 1 : 0;
+        return c;
+    }
+
+    @Override
+    public long lines() {
+        return values;
+    }
+
+    @Override
+    public long blankLines() {
+        return 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

@@ -1,0 +1,60 @@
+package org.steelworks.data.read;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
+import org.apache.commons.compress.archivers.zip.ZipArchiveInputStream;
+import org.steelworks.data.read.record.DamagedInput;
+
+/** The one file that a zip archive holds. Folders, and what file managers add, do not count; a second file is told. */
+final class ZippedFile extends BlockStream {
+    private final ZipArchiveInputStream zip;
+    private String name;
+
+    ZippedFile(InputStream packed) {
+        zip = new ZipArchiveInputStream(packed, StandardCharsets.UTF_8.name(), true, true);
+    }
+
+    @Override
+    public int read(byte[] into, int from, int length) throws IOException {
+        if (name == null) {
+            name = next();
+            if (name == null) {
+                throw new DamagedInput("the archive holds no file");
+            }
+        }
+        int read = zip.read(into, from, length);
+        if (read < 0) {
+            String second = next();
+            if (second != null) {
+                throw new DamagedInput("the archive holds more than one file: " + name + " was read, " + second
+                        + " and what follows were not; unpack it");
+            }
+        }
+        return read;
+    }
+
+    /** The name of the next file, null behind the last. */
+    private String next() throws IOException {
+        for (ZipArchiveEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+            String entryName = entry.getName();
+            String last = entryName.substring(entryName.lastIndexOf('/') + 1);
+            boolean added = entryName.startsWith("__MACOSX/") || last.startsWith("._") || last.equals(".DS_Store");
+            if (entry.isDirectory() || added) {
+                continue;
+            }
+            if (!zip.canReadEntryData(entry)) {
+                throw new DamagedInput("the archive's " + entryName
+                        + " has a password or a packing that is not known; pack it anew without");
+            }
+            return entryName;
+        }
+        return null;
+    }
+
+    @Override
+    public void close() throws IOException {
+        zip.close();
+    }
+}

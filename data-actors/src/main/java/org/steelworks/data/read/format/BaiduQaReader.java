@@ -1,0 +1,23 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Questions by their titles, with an answer each; descriptions and categories are left out. */
+final class BaiduQaReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        String question = SourceText.clean(Fields.text(record, "title"));
+        String answer = SourceText.clean(Fields.text(record, "answer"));
+        return SourceText.checked(ChatText.single(question, answer));
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return Fields.besides(record, "title", "answer");
+    }
+}

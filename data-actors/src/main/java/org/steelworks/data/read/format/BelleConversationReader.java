@@ -1,0 +1,68 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.ReadingRules;
+
+/**
+ * Conversations to chat text. An item at an even place from {@code human} is a question, one at an odd place from
+ * {@code assistant} an answer, all others are dropped; question i goes with answer i.
+ */
+final class BelleConversationReader implements RawReader {
+    private final ChatText chat;
+
+    BelleConversationReader(ReadingRules rules) {
+        this.chat = new ChatText(rules);
+    }
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        if (!record.has("conversations")) {
+            return new RawRecord.Skipped("no key \"conversations\"");
+        }
+        JsonNode items = Fields.list(record, "conversations");
+        List<String> questions = new ArrayList<>();
+        List<String> answers = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            JsonNode item = items.get(i);
+            String from = Fields.text(item, "from");
+            if (isQuestion(i, from)) {
+                questions.add(SourceText.clean(Fields.text(item, "value")));
+            } else if (isAnswer(i, from)) {
+                answers.add(SourceText.clean(Fields.text(item, "value")));
+            }
+        }
+        return SourceText.checked(chat.conversation(questions, answers));
+    }
+
+    private static boolean isQuestion(int place, String from) {
+        return place % 2 == 0 && from.equals("human");
+    }
+
+    private static boolean isAnswer(int place, String from) {
+        return place % 2 == 1 && from.equals("assistant");
+    }
+
+    /** Beside other fields the turns that are in no pair, by their speaker. */
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        List<String> names = new ArrayList<>(Fields.besides(record, "conversations"));
+        JsonNode items = record.path("conversations");
+        List<String> questions = new ArrayList<>();
+        List<String> answers = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            String from = items.get(i).path("from").asText();
+            List<String> to = isQuestion(i, from) ? questions : isAnswer(i, from) ? answers : names;
+            to.add("conversations, a turn of " + from);
+        }
+        int pairs = Math.min(questions.size(), answers.size());
+        names.addAll(questions.subList(pairs, questions.size()));
+        names.addAll(answers.subList(pairs, answers.size()));
+        return names;
+    }
+}

@@ -1,0 +1,25 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Instructions: the instruction, a line feed, the output. Not a chat text, and {@code input} is left out. */
+final class BelleInstructionReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        if (!record.has("instruction")) {
+            return new RawRecord.Skipped("no key \"instruction\"");
+        }
+        String instruction = SourceText.clean(Fields.text(record, "instruction"));
+        return SourceText.checked(instruction + "\n" + SourceText.clean(Fields.text(record, "output")));
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return Fields.besides(record, "instruction", "output");
+    }
+}

@@ -1,0 +1,24 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Tasks with an input and a target; the kind of task must be there and is left out. */
+final class FireflyReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        Fields.text(record, "kind");
+        String input = SourceText.clean(Fields.text(record, "input"));
+        String target = SourceText.clean(Fields.text(record, "target"));
+        return SourceText.checked(ChatText.single(input, target));
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return Fields.besides(record, "input", "target");
+    }
+}

@@ -1,0 +1,36 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.ReadingRules;
+
+/** Conversations in turns of {@code human} and {@code assistant}; the category must be there and is left out. */
+final class MossReader implements RawReader {
+    private final ChatText chat;
+
+    MossReader(ReadingRules rules) {
+        this.chat = new ChatText(rules);
+    }
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        Fields.required(record, "category");
+        List<String> questions = new ArrayList<>();
+        List<String> answers = new ArrayList<>();
+        for (JsonNode turn : Fields.list(record, "conversation")) {
+            questions.add(SourceText.clean(Fields.text(turn, "human")));
+            answers.add(SourceText.clean(Fields.text(turn, "assistant")));
+        }
+        return SourceText.checked(chat.conversation(questions, answers));
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return Fields.besides(record, "conversation");
+    }
+}

@@ -1,0 +1,120 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.Turns;
+
+/**
+ * Records as people have them. A complete text is the text, whatever lies beside it; else the record is a conversation, whose
+ * turns become chat text; else the text is in one of the other fields that usually have it.
+ */
+public final class OrdinaryReader implements RawReader {
+    private static final List<String> TEXT = List.of("text", "文本", "正文");
+    private static final List<String> BODIES =
+            List.of("content", "body", "article", "document", "passage", "story", "raw_content", "markdown", "code");
+    /** Beside a question or an answer these are parts of it. */
+    private static final List<String> OTHERS =
+            joined(BODIES, List.of("内容", "全文", "completion", "output", "response", "answer"));
+    /** Columns that a table is read with. */
+    static final List<String> COLUMNS = joined(
+            List.of("text"),
+            BODIES,
+            List.of(
+                    "messages",
+                    "conversations",
+                    "conversation",
+                    "history",
+                    "tools",
+                    "instruction",
+                    "input",
+                    "output",
+                    "prompt",
+                    "completion",
+                    "response",
+                    "question",
+                    "answer",
+                    "system"));
+
+    private static final String END = ChatTemplate.END + "\n";
+
+    private final TextField field;
+
+    /** @param field comes first where a record has it */
+    public OrdinaryReader(TextField field) {
+        this.field = field;
+    }
+
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        Optional<JsonNode> named = field.in(record);
+        if (named.isPresent() && isText(named.get())) {
+            return new RawRecord.Text(named.get().textValue());
+        }
+        PlainKeys keys = PlainKeys.of(record);
+        JsonNode text = keys.first(TEXT);
+        if (isText(text)) {
+            return new RawRecord.Text(text.textValue());
+        }
+        Optional<List<ChatMessage>> turns = Turns.of(keys);
+        if (turns.isPresent() && !turns.get().isEmpty()) {
+            String chat = ChatTemplate.STEEL.render(turns.get());
+            // The end of the last turn is written when the text is packed.
+            return new RawRecord.Text(chat.substring(0, chat.length() - END.length()));
+        }
+        JsonNode other = keys.first(OTHERS);
+        if (isText(other)) {
+            return new RawRecord.Text(other.textValue());
+        }
+        if (turns.isPresent()) {
+            return new RawRecord.Skipped("no turn has text");
+        }
+        if (named.isPresent() || keys.hasAny(TEXT) || keys.hasAny(OTHERS)) {
+            return blank(named.isPresent() ? field.name() : "text", named.orElse(text == null ? other : text));
+        }
+        throw new MalformedRecord("no field holds a text (" + names(record) + "); name it with --text-field");
+    }
+
+    /** Whether texts are usually in a field of that plain name. */
+    public static boolean isKnown(String plainName) {
+        return TEXT.contains(plainName) || OTHERS.contains(plainName) || Turns.isKnown(plainName);
+    }
+
+    @SafeVarargs
+    private static List<String> joined(List<String>... parts) {
+        return Stream.of(parts).flatMap(List::stream).toList();
+    }
+
+    private static boolean isText(JsonNode value) {
+        return value != null && value.isTextual() && !value.textValue().isBlank();
+    }
+
+    private static RawRecord blank(String name, JsonNode value) throws MalformedRecord {
+        if (value == null || value.isNull()) {
+            return new RawRecord.Skipped("text is null");
+        }
+        if (value.isTextual()) {
+            return new RawRecord.Skipped("text is blank");
+        }
+        throw new MalformedRecord("key \"" + name + "\" is " + Fields.kind(value) + ", expected a string");
+    }
+
+    private static String names(JsonNode record) {
+        List<String> names = new ArrayList<>();
+        record.fieldNames().forEachRemaining(names::add);
+        int shown = Math.min(names.size(), 10);
+        return names.isEmpty()
+                ? "the record is empty"
+                : "it has " + String.join(", ", names.subList(0, shown)) + (names.size() > shown ? ", …" : "");
+    }
+}

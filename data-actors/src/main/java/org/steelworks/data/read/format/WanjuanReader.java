@@ -1,0 +1,27 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Pages in {@code content} and exam questions in {@code q_main} with its options and answer, by packing's rule. */
+final class WanjuanReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        FieldRule.Row row = FieldRule.WANJUAN.of(record);
+        if (row instanceof FieldRule.Unusable unusable) {
+            throw new MalformedRecord(unusable.reason());
+        }
+        return new RawRecord.Text(((FieldRule.Text) row).text());
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return record.has("content")
+                ? Fields.besides(record, "content")
+                : Fields.besides(record, FieldRule.EXAM.toArray(String[]::new));
+    }
+}

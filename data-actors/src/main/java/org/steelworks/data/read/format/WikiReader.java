@@ -1,0 +1,21 @@
+package org.steelworks.data.read.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.steelworks.data.read.record.Fields;
+import org.steelworks.data.read.record.MalformedRecord;
+import org.steelworks.data.read.record.RawReader;
+import org.steelworks.data.read.record.RawRecord;
+
+/** Articles in {@code completion}. */
+final class WikiReader implements RawReader {
+    @Override
+    public RawRecord read(JsonNode record) throws MalformedRecord {
+        return SourceText.checked(SourceText.clean(Fields.text(record, "completion")));
+    }
+
+    @Override
+    public List<String> leftOut(JsonNode record) {
+        return Fields.besides(record, "completion");
+    }
+}

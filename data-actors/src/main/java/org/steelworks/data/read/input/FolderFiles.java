@@ -1,0 +1,97 @@
+package org.steelworks.data.read.input;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** The files of a folder and of all below it. */
+public final class FolderFiles {
+    /** What file managers and archives leave behind. */
+    private static final Set<String> NOBODYS = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
+    /** Archives of files. */
+    private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
+
+    private FolderFiles() {}
+
+    /**
+     * Those whose names the rule takes, sorted by name.
+     *
+     * @param root a folder, or a file, which is taken whatever its name
+     * @param passedOver hears the others
+     * @throws NoSuchFileException when there is no root
+     */
+    public static List<Path> of(Path root, NameRule names, PassedOver passedOver) throws IOException {
+        if (!Files.exists(root)) {
+            throw new NoSuchFileException(root.toString());
+        }
+        if (Files.isRegularFile(root)) {
+            return List.of(root);
+        }
+        List<Path> found = new ArrayList<>();
+        // a link that was named itself is followed
+        Path start = Files.isSymbolicLink(root) ? root.toRealPath() : root;
+        Files.walkFileTree(start, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+                return !folder.equals(start) && isNobodys(folder)
+                        ? FileVisitResult.SKIP_SUBTREE
+                        : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path visited, BasicFileAttributes attributes) {
+                Path path = root.resolve(start.relativize(visited));
+                if (isNobodys(path)) {
+                    return FileVisitResult.CONTINUE;
+                }
+                if (!Files.isRegularFile(path)) {
+                    passedOver.add(path, noFile(path, attributes));
+                } else if (names.takes(path.getFileName().toString())) {
+                    found.add(path);
+                } else {
+                    passedOver.add(
+                            path,
+                            ARCHIVE.matcher(path.toString()).find()
+                                    ? "it is an archive; unpack it, and its files are read"
+                                    : "its name does not " + names.described());
+                }
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path path, IOException cause) throws IOException {
+                if (path.equals(start)) {
+                    throw cause;
+                }
+                passedOver.add(path, "it may not be read; look at its permissions");
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        found.sort(Comparator.comparing(path -> root.relativize(path).toString().replace('\\', '/')));
+        return found;
+    }
+
+    private static String noFile(Path path, BasicFileAttributes attributes) {
+        if (!attributes.isSymbolicLink()) {
+            return "it is no file";
+        }
+        return Files.isDirectory(path)
+                ? "it is a link to a folder, and such links are not followed; name that folder too if it is not read yet"
+                : "it is a link that leads to no file";
+    }
+
+    private static boolean isNobodys(Path path) {
+        String name = path.getFileName().toString();
+        return name.startsWith("._") || NOBODYS.contains(name.toLowerCase(Locale.ROOT));
+    }
+}

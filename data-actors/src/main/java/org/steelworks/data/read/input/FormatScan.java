@@ -1,0 +1,186 @@
+package org.steelworks.data.read.input;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.data.read.Container;
+import org.steelworks.data.read.FormatDetection;
+import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.RawFile;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.text.encoding.Encoding;
+import org.steelworks.text.encoding.EncodingRule;
+import org.steelworks.text.encoding.EncodingSample;
+
+/**
+ * Decides on encoding and format of a file by what is in it. One record at a time is in memory.
+ *
+ * @param source its name, which decides on the compression
+ * @param texts how text files are read
+ * @param longest longest record looked at, in bytes: one that is read can be known
+ */
+public record FormatScan(String source, Path path, TextField field, TextFiles texts, int longest) {
+    /** How a file is read. */
+    public record Found(RawFormat format, Container container, Encoding encoding) {}
+
+    /** The file is set aside; the message says why. */
+    public static final class NotRead extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        NotRead(String message) {
+            super(message);
+        }
+    }
+
+    /** What the first records say. */
+    private record First(Optional<RawFormat> format, int readable, int unreadable) {}
+
+    /** How a file is read that has JSON objects or rows, whatever they hold. */
+    public Found ofObjects() throws IOException, NotRead {
+        Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
+        Encoding encoding = first == Container.TABLE || first == Container.ARCHIVE
+                ? Encoding.UTF_8
+                : encoding("save it as UTF-8", "save it as UTF-8");
+        Container container = encoding == Encoding.UTF_8
+                ? first
+                : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
+        return new Found(RawFormat.RECORDS, container, encoding);
+    }
+
+    public Found found() throws IOException, NotRead {
+        if (ends("docx?|odt|rtf|epub|pdf")) {
+            return new Found(RawFormat.OFFICE, Container.OFFICE, Encoding.UTF_8);
+        }
+        Container first = Container.of(source, path, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
+        if (first == Container.TABLE) {
+            return new Found(ofTable(), first, Encoding.UTF_8);
+        }
+        Encoding encoding = first == Container.ARCHIVE
+                ? Encoding.UTF_8
+                : encoding("name the encoding with --encoding", "say which with --encoding, or save it as UTF-8");
+        if (named("html?|xhtml")) {
+            return new Found(RawFormat.PAGE, Container.HTML, encoding);
+        }
+        Container container = encoding == Encoding.UTF_8
+                ? first
+                : Container.of(source, path, RawFormat.AUTO, encoding, ReadingRules.CORRECTED);
+        RawFormat format = ofRecords(container, encoding);
+        return new Found(
+                format,
+                format.isPlainText() ? Container.of(source, path, format, encoding, ReadingRules.CORRECTED) : container,
+                encoding);
+    }
+
+    /**
+     * The encoding that the content shows.
+     *
+     * @param unknown what to do where it shows none
+     * @param uncertain what to do where several are likely
+     */
+    private Encoding encoding(String unknown, String uncertain) throws IOException, NotRead {
+        if (texts.encoding() != null) {
+            return texts.encoding();
+        }
+        byte[] sample;
+        try (InputStream in = RawFile.unpacked(source, RawFile.open(path, 0))) {
+            sample = EncodingSample.of(in);
+        } catch (IOException e) {
+            // Reading the file tells what is wrong with it, in its place.
+            return Encoding.UTF_8;
+        }
+        EncodingRule.Decision decision = EncodingRule.decide(sample);
+        if (decision.encoding() != null) {
+            return decision.encoding();
+        }
+        throw new NotRead(
+                decision.candidates().isEmpty()
+                        ? "it is no text, or in an encoding that is not known; " + unknown + " if it is text"
+                        : "its encoding is not certain; it may be "
+                                + decision.candidates().stream()
+                                        .map(Encoding::key)
+                                        .collect(Collectors.joining(" or "))
+                                + ": " + uncertain);
+    }
+
+    private RawFormat ofTable() throws IOException, NotRead {
+        Optional<List<String>> columns = FormatDetection.columns(path);
+        if (columns.isEmpty()) {
+            return unreadable();
+        }
+        return FormatDetection.ofColumns(columns.get(), field)
+                .orElseThrow(() -> unknown("the columns " + columns.get() + " are not those of a known table, with "));
+    }
+
+    private RawFormat ofRecords(Container container, Encoding encoding) throws IOException, NotRead {
+        First first = first(container, encoding);
+        if (first.format().isPresent()) {
+            return first.format().get();
+        }
+        if (named("txt|text|md|markdown|rst|log|tex|org")) {
+            return texts.document().format();
+        }
+        if (first.readable() == 0 && first.unreadable() > 0) {
+            return unreadable();
+        }
+        if (container == Container.CSV) {
+            throw new NotRead(
+                    first.readable() == 0
+                            ? "the table has no rows below its header"
+                            : "the table's first " + first.readable()
+                                    + " rows have no text in a column that is known for"
+                                    + " texts, such as \"text\" or \"content\"; name the column with --text-field");
+        }
+        throw unknown("none of the first " + first.readable() + " records is a JSON object with ");
+    }
+
+    private boolean named(String endings) {
+        return ends("(" + endings + ")(\\.(gz|zst|bz2|xz|zip))?");
+    }
+
+    private boolean ends(String endings) {
+        return Pattern.compile("\\.(" + endings + ")\\z", Pattern.CASE_INSENSITIVE)
+                .matcher(source)
+                .find();
+    }
+
+    /** Nothing can be read: reading the file says so again, and the other files are read. */
+    private static RawFormat unreadable() {
+        return RawFormat.JSONL;
+    }
+
+    private static NotRead unknown(String looked) {
+        return new NotRead(looked + FormatDetection.LOOKED_FOR + "; name the format or the text field");
+    }
+
+    /** Records that cannot be read, such as too long ones, are passed over, as many as are looked at. */
+    private First first(Container container, Encoding encoding) throws IOException {
+        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(encoding);
+        int readable = 0;
+        int unreadable = 0;
+        try (RecordSource records =
+                OpenRecords.open(path, source, container, List.of(), reading).records()) {
+            for (RawLine record = records.next(); record != null; record = records.next()) {
+                Optional<RawFormat> format = FormatDetection.of(record, field);
+                if (record.problem().isEmpty()) {
+                    readable++;
+                } else {
+                    unreadable++;
+                }
+                if (format.isPresent() || Math.max(readable, unreadable) == FormatDetection.RECORDS) {
+                    return new First(format, readable, unreadable);
+                }
+            }
+        }
+        return new First(Optional.empty(), readable, unreadable);
+    }
+}

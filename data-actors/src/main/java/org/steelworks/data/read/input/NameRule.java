@@ -1,0 +1,70 @@
+package org.steelworks.data.read.input;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.ReadingRules;
+
+/**
+ * Which files of a folder belong to an input set, by their names. A file that is named itself always does.
+ *
+ * @param parts of which a name has one at its end, or, where {@code anywhere}, at any place as the original has it
+ */
+public record NameRule(List<String> parts, boolean anywhere) {
+    private static final List<String> PACKED = List.of("", ".gz", ".zst", ".bz2", ".xz", ".zip");
+
+    private static final String[] TEXTS = {".txt", ".text", ".md", ".markdown", ".rst", ".tex", ".org"};
+    private static final List<String> OFFICE = List.of(".docx", ".doc", ".odt", ".rtf", ".epub", ".pdf");
+    private static final String[] PAGES = {".html", ".htm", ".xhtml"};
+
+    public static NameRule of(RawFormat format, ReadingRules rules) {
+        return switch (format) {
+            case AUTO -> endings(rules == ReadingRules.CORRECTED);
+            case JSONL, RECORDS -> endings(false);
+            case TXT, TXT_LINES -> new NameRule(packed(".txt"), false);
+            case DOCUMENT -> new NameRule(packed(TEXTS), false);
+            case PAGE -> new NameRule(packed(PAGES), false);
+            case OFFICE -> new NameRule(OFFICE, false);
+            case ZHIHU, STARCODER -> new NameRule(List.of(".parquet"), true);
+            case BAIKE, BAIDU_QA, BELLE_INSTRUCTION, BELLE_CONVERSATION, MOSS, FIREFLY, WIKI, WANJUAN, SKYPILE ->
+                new NameRule(List.of(".json"), true);
+        };
+    }
+
+    public boolean takes(String name) {
+        String small = name.toLowerCase(Locale.ROOT);
+        return parts.stream().anyMatch(part -> anywhere ? name.contains(part) : small.endsWith(part));
+    }
+
+    /** The rule as the end of a sentence about names. */
+    public String described() {
+        if (anywhere) {
+            return "contain " + String.join(", ", parts);
+        }
+        List<String> plain = parts.stream()
+                .filter(part -> PACKED.stream().noneMatch(packing -> !packing.isEmpty() && part.endsWith(packing)))
+                .toList();
+        return "end in " + String.join(", ", plain) + " (or those packed as .gz, .zst, .bz2, .xz or .zip)";
+    }
+
+    private static NameRule endings(boolean withTexts) {
+        List<String> endings = new ArrayList<>(packed(".json", ".jsonl"));
+        endings.add(".jsonl.tar.gz");
+        endings.add(".parquet");
+        if (withTexts) {
+            endings.addAll(packed(TEXTS));
+            endings.addAll(packed(PAGES));
+            endings.addAll(packed(".csv", ".tsv"));
+            endings.addAll(OFFICE);
+        }
+        return new NameRule(List.copyOf(endings), false);
+    }
+
+    private static List<String> packed(String... endings) {
+        return PACKED.stream()
+                .flatMap(packing -> Stream.of(endings).map(ending -> ending + packing))
+                .toList();
+    }
+}

@@ -1,0 +1,17 @@
+package org.steelworks.data.read.input;
+
+import java.util.regex.Pattern;
+
+/** File names in messages: a line end or another control character in a name is shown as its code. */
+public final class ShownName {
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+
+    private ShownName() {}
+
+    /** The name on one line. */
+    public static String of(Object name) {
+        return CONTROL.matcher(name.toString())
+                .replaceAll(
+                        found -> String.format("\\\\x%02x", (int) found.group().charAt(0)));
+    }
+}

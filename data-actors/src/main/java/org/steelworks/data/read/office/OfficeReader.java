@@ -1,0 +1,115 @@
+package org.steelworks.data.read.office;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reads documents in another process, so that one which takes all memory or never ends costs itself. The process is started when
+ * it is needed, and again after such a document. Safe for any thread; one document is read at a time.
+ */
+public final class OfficeReader {
+    private static final int MEMORY_MB = 768;
+    private static final long LONGEST_SECONDS = 120;
+    private static final long ENDING_SECONDS = 5;
+    /** The exit code that ExitOnOutOfMemoryError has. */
+    private static final int OUT_OF_MEMORY = 3;
+
+    private static final OfficeReader SHARED = new OfficeReader(LONGEST_SECONDS);
+
+    private final long longestSeconds;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "office-timer");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private Process process;
+    private DataOutputStream questions;
+    private DataInputStream answers;
+
+    OfficeReader(long longestSeconds) {
+        this.longestSeconds = longestSeconds;
+    }
+
+    /** The document has no text to read; the message is the end of a sentence about it. */
+    public static final class NoText extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        NoText(String message) {
+            super(message);
+        }
+    }
+
+    /** The one of this process. */
+    public static OfficeReader shared() {
+        return SHARED;
+    }
+
+    /**
+     * The text of a document. Blocks for up to two minutes.
+     *
+     * @throws IOException where no process can be started
+     */
+    public synchronized String text(Path file) throws IOException, NoText {
+        if (process == null || !process.isAlive()) {
+            start();
+        }
+        Process reading = process;
+        ScheduledFuture<?> end = timer.schedule(reading::destroyForcibly, longestSeconds, TimeUnit.SECONDS);
+        try {
+            questions.writeUTF(file.toAbsolutePath().toString());
+            questions.flush();
+            byte kind = answers.readByte();
+            String answer = new String(answers.readNBytes(answers.readInt()), StandardCharsets.UTF_8);
+            if (kind == OfficeProcess.REASON) {
+                throw new NoText(answer);
+            }
+            return answer;
+        } catch (IOException e) {
+            throw new NoText(end.isDone() ? "it could not be read within " + longestSeconds + " s" : ended(reading));
+        } finally {
+            end.cancel(false);
+        }
+    }
+
+    /** Why the process ended in the middle of a document. */
+    private static String ended(Process reading) {
+        try {
+            if (!reading.waitFor(ENDING_SECONDS, TimeUnit.SECONDS)) {
+                reading.destroyForcibly();
+                return "the process that reads it does not answer";
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            reading.destroyForcibly();
+            return "reading it was interrupted";
+        }
+        return reading.exitValue() == OUT_OF_MEMORY
+                ? "it takes more than " + MEMORY_MB + " MB of memory to read"
+                : "the process that reads it ended with code " + reading.exitValue();
+    }
+
+    private void start() throws IOException {
+        process = new ProcessBuilder(List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx" + MEMORY_MB + "m",
+                        "-XX:+UseSerialGC",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-Djava.awt.headless=true",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        OfficeProcess.class.getName()))
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        questions = new DataOutputStream(process.getOutputStream());
+        answers = new DataInputStream(new BufferedInputStream(process.getInputStream()));
+    }
+}

@@ -1,0 +1,48 @@
+package org.steelworks.data.read.record;
+
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.charset.CharacterCodingException;
+import org.steelworks.text.StrictUtf8;
+
+/**
+ * A record's JSON object.
+ *
+ * @param object null where it has none
+ * @param problem why; empty where it has one
+ */
+public record JsonRow(JsonNode object, String problem) {
+    /** Reads a record strictly: UTF-8, and one JSON object. */
+    public static JsonRow of(RawLine line, ReadingRules rules) {
+        if (!line.problem().isEmpty()) {
+            return new JsonRow(null, line.problem());
+        }
+        String json;
+        try {
+            json = StrictUtf8.decode(line.bytes());
+        } catch (CharacterCodingException e) {
+            return new JsonRow(null, RecordParser.NOT_UTF8);
+        }
+        // The original takes a byte order mark for a fault of the line.
+        boolean marked = rules == ReadingRules.CORRECTED && line.number() == 1 && json.startsWith("\uFEFF");
+        JsonNode record;
+        try {
+            record = RecordParser.json().readTree(marked ? json.substring(1) : json);
+        } catch (JsonProcessingException e) {
+            JsonLocation at = e.getLocation();
+            String where = at == null ? "" : " at column " + at.getColumnNr();
+            return new JsonRow(null, "the record is not one JSON object" + where + ": " + fault(e));
+        }
+        return record.isObject()
+                ? new JsonRow(record, "")
+                : new JsonRow(null, "the record is " + Fields.kind(record) + ", expected a JSON object");
+    }
+
+    /** What the parser met, without its codes, its settings and its list of what it would have liked. */
+    private static String fault(JsonProcessingException e) {
+        return e.getOriginalMessage()
+                .replaceFirst("(?s): (was expecting|maybe a|expected a valid value).*", "")
+                .replaceFirst(" \\(code [0-9]+(?: / 0x[0-9a-f]+)?\\)", "");
+    }
+}

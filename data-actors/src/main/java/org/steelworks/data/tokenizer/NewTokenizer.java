@@ -1,0 +1,54 @@
+package org.steelworks.data.tokenizer;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.text.bpe.MergeList;
+import org.steelworks.text.bpe.Vocabulary;
+import org.steelworks.text.tokens.BpeDefinition;
+import org.steelworks.text.tokens.TokenizerDefinition;
+import org.steelworks.text.tokens.TokenizerFolder;
+
+/** The files of a tokenizer that was just learned: Qwen's steps, special tokens and chat template. */
+public final class NewTokenizer {
+    private static final List<String> SPECIAL = List.of("<|endoftext|>", "<|im_start|>", "<|im_end|>");
+    private static final String CONFIG = "tokenizer_config.json";
+
+    private NewTokenizer() {}
+
+    /** How many special tokens follow the learned ones. */
+    public static int specialTokens() {
+        return SPECIAL.size();
+    }
+
+    /**
+     * Writes the folder, as transformers and {@link org.steelworks.text.tokens.Tokenizer} read it.
+     *
+     * @param tokens by id, in the characters that show bytes
+     */
+    public static void write(Path folder, List<String> tokens, MergeList merges) throws IOException {
+        Vocabulary vocabulary = new Vocabulary();
+        for (int id = 0; id < tokens.size(); id++) {
+            vocabulary.put(tokens.get(id), id);
+        }
+        vocabulary.trim();
+        ArrayNode added = TokenizerFolder.JSON.createArrayNode();
+        for (String special : SPECIAL) {
+            ObjectNode token = TokenizerFolder.JSON.createObjectNode().put("content", special);
+            added.add(BpeDefinition.added(tokens.size() + added.size(), token.put("special", true)));
+        }
+        Files.createDirectories(folder);
+        ObjectNode frame = BpeDefinition.frame(true, false, added);
+        try (OutputStream out = Files.newOutputStream(folder.resolve(TokenizerFolder.WHOLE))) {
+            new TokenizerDefinition(frame, vocabulary, merges).write(frame, out);
+        }
+        try (InputStream config = NewTokenizer.class.getResourceAsStream("/quickstart/tokenizer/" + CONFIG)) {
+            Files.write(folder.resolve(CONFIG), config.readAllBytes());
+        }
+    }
+}

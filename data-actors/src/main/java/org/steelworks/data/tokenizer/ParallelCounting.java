@@ -1,0 +1,84 @@
+package org.steelworks.data.tokenizer;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.steelworks.text.merges.WordCounts;
+
+/** Counts the words of documents on several threads; holds a bounded number of documents. Its caller is one thread. */
+final class ParallelCounting implements AutoCloseable {
+    private static final int BATCH_CHARS = 1 << 18;
+    private static final int BATCH_TEXTS = 4096;
+
+    /** Documents of one level that are not handed over yet. */
+    private static final class Gathered {
+        private final List<String> texts = new ArrayList<>();
+        private long chars;
+    }
+
+    private final WordCounts words;
+    private final ExecutorService threads;
+    private final int window;
+    private final Map<Integer, Gathered> gathered = new HashMap<>();
+    private final List<Future<?>> running = new ArrayList<>();
+    private long documents;
+
+    ParallelCounting(WordCounts words, int parallelism) {
+        this.words = words;
+        this.window = 2 * parallelism;
+        this.threads = Executors.newFixedThreadPool(parallelism, task -> {
+            Thread thread = new Thread(task, "count");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    /** Takes a document; waits while too much is under way. */
+    void add(String text) {
+        int level = WordCounts.level(documents++);
+        Gathered batch = gathered.computeIfAbsent(level, first -> new Gathered());
+        batch.texts.add(text);
+        batch.chars += text.length();
+        if (batch.chars >= BATCH_CHARS || batch.texts.size() >= BATCH_TEXTS) {
+            gathered.remove(level);
+            submit(level, batch.texts);
+        }
+    }
+
+    private void submit(int level, List<String> texts) {
+        WordCounts.Batch batch = new WordCounts.Batch(level, texts);
+        running.add(threads.submit(() -> words.add(batch)));
+        if (running.size() > window) {
+            await(running.remove(0));
+        }
+    }
+
+    private static void await(Future<?> counted) {
+        try {
+            counted.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the words of a text could not be counted: " + e.getCause(), e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while words were being counted", e);
+        }
+    }
+
+    /** Waits until every document is counted. */
+    void finish() {
+        gathered.forEach((level, batch) -> submit(level, batch.texts));
+        gathered.clear();
+        running.forEach(ParallelCounting::await);
+        running.clear();
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,98 @@
+package org.steelworks.data.tokenizer;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.data.document.Reject;
+import org.steelworks.data.pack.DocumentTexts;
+import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.merges.LearnedMerges;
+import org.steelworks.text.merges.MergeSearch;
+import org.steelworks.text.merges.WordCounts;
+
+/** Trains a tokenizer on the documents of files and writes its folder. */
+public final class TokenizerTraining {
+    /** Distinct words, in bytes, at most. */
+    private static final long MOST_WORD_BYTES = 128 << 20;
+    /** What the search needs of memory for each byte of a distinct word. */
+    private static final int MEMORY_PER_BYTE = 24;
+
+    private static final int BYTES = 256;
+
+    /**
+     * What to train.
+     *
+     * @param size tokens at most, special ones included
+     * @param leastCount pairs met less often are not merged
+     */
+    public record Spec(List<Path> in, Path out, int size, long leastCount, int threads) {
+        public Spec {
+            in = List.copyOf(in);
+            int least = BYTES + NewTokenizer.specialTokens();
+            if (size < least || size > ByteLevelBpe.MAX_IDS) {
+                throw new IllegalArgumentException("--vocab-size " + size + ": a tokenizer of this kind has at least "
+                        + least + " tokens (256 bytes and " + NewTokenizer.specialTokens()
+                        + " special tokens) and at most "
+                        + ByteLevelBpe.MAX_IDS);
+            }
+            if (threads < 1) {
+                throw new IllegalArgumentException("--threads " + threads + ": at least one thread is needed");
+            }
+        }
+    }
+
+    /** Hears how far the work is. */
+    public interface Progress {
+        void reading(long bytes, long total);
+
+        void merging(int tokens, int total);
+    }
+
+    /**
+     * What became of it.
+     *
+     * @param counted documents whose words were counted: all, or as many as fit the memory
+     * @param tokens special ones included
+     */
+    public record Outcome(long documents, long counted, int tokens, long rejected, List<Reject> firstRejects) {
+        public Outcome {
+            firstRejects = List.copyOf(firstRejects);
+        }
+    }
+
+    private TokenizerTraining() {}
+
+    /** Trains. The files are a function of the documents, their order and the sizes alone, not of the threads. */
+    public static Outcome run(Spec spec, Progress progress) throws IOException {
+        if (Files.exists(spec.out().resolve("tokenizer.json"))) {
+            throw new FileAlreadyExistsException(
+                    spec.out() + ": there is a tokenizer already; name another folder, or delete it first");
+        }
+        DocumentTexts texts = DocumentTexts.in(spec.in());
+        long memory = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
+        WordCounts words = new WordCounts(Math.min(MOST_WORD_BYTES, memory));
+        try (ParallelCounting counting = new ParallelCounting(words, spec.threads())) {
+            texts.forEach(counting::add, progress::reading);
+            counting.finish();
+        }
+        if (words.documents() == 0) {
+            throw new IOException(spec.in() + ": no text to learn from"
+                    + (texts.rejected() == 0
+                            ? ""
+                            : "; the first of what was not read: "
+                                    + texts.firstRejects().get(0)));
+        }
+        int learned = spec.size() - NewTokenizer.specialTokens();
+        LearnedMerges merges =
+                MergeSearch.run(words, learned, spec.leastCount(), tokens -> progress.merging(tokens, learned));
+        NewTokenizer.write(spec.out(), merges.tokens(), merges.merges());
+        return new Outcome(
+                words.documents(),
+                words.counted(),
+                merges.tokens().size() + NewTokenizer.specialTokens(),
+                texts.rejected(),
+                texts.firstRejects());
+    }
+}

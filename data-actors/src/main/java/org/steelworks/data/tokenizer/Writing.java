@@ -1,0 +1,45 @@
+package org.steelworks.data.tokenizer;
+
+import java.lang.Character.UnicodeScript;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+
+/** In which writing most letters of a text stand, by the name that people give it. */
+final class Writing {
+    /** Japanese has as many Chinese characters as others, and kana between them. */
+    private static final int LETTERS_FOR_ONE_KANA = 20;
+
+    private Writing() {}
+
+    static String of(String text) {
+        Map<UnicodeScript, Integer> letters = new EnumMap<>(UnicodeScript.class);
+        text.codePoints()
+                .filter(Character::isLetter)
+                .forEach(letter -> letters.merge(UnicodeScript.of(letter), 1, Integer::sum));
+        int kana = letters.getOrDefault(UnicodeScript.HIRAGANA, 0) + letters.getOrDefault(UnicodeScript.KATAKANA, 0);
+        int han = letters.getOrDefault(UnicodeScript.HAN, 0);
+        if (kana > 0 && kana * LETTERS_FOR_ONE_KANA >= han && kana + han >= most(letters)) {
+            return "Japanese";
+        }
+        return letters.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .map(entry -> name(entry.getKey()))
+                .orElse("no letters");
+    }
+
+    private static int most(Map<UnicodeScript, Integer> letters) {
+        return letters.values().stream().mapToInt(Integer::intValue).max().orElse(0);
+    }
+
+    private static String name(UnicodeScript script) {
+        return switch (script) {
+            case HAN -> "Chinese";
+            case HANGUL -> "Korean";
+            default -> {
+                String name = script.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+                yield Character.toUpperCase(name.charAt(0)) + name.substring(1);
+            }
+        };
+    }
+}

@@ -1,0 +1,48 @@
+package org.steelworks.data.finetune.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CutRuleTest {
+    /** Lengths come from Python, whose division rounds before it multiplies: the last two rows depend on it. */
+    @ParameterizedTest
+    @CsvSource({
+        "10, 10, 30, 10, 10",
+        "100, 10, 50, 40, 10",
+        "10, 100, 50, 10, 40",
+        "100, 100, 50, 25, 25",
+        "300, 700, 768, 300, 468",
+        "700, 300, 768, 468, 300",
+        "24, 25, 24, 12, 12",
+        "105, 126, 99, 46, 53",
+        "114, 122, 118, 58, 60"
+    })
+    void shouldKeepAsMuchOfQuestionAndAnswerAsTheOriginal(int source, int target, int room, int asked, int answered) {
+        int kept = CutRule.target(source, target, room);
+        assertThat(kept).isEqualTo(answered);
+        assertThat(CutRule.source(source, kept, room)).isEqualTo(asked);
+    }
+
+    @Test
+    void shouldGiveTheRoomToTheFirstTurnsUnlessTheLastOnesCount() {
+        List<CodedTurn> turns = List.of(turn(4, 4), turn(4, 4));
+
+        assertThat(lengths(CutRule.cut(turns, 10, false))).containsExactly(4, 4, 1, 1);
+        assertThat(lengths(CutRule.cut(turns, 10, true))).containsExactly(1, 1, 4, 4);
+        assertThat(lengths(CutRule.cut(turns, 8, false))).containsExactly(4, 4);
+    }
+
+    private static CodedTurn turn(int source, int target) {
+        return new CodedTurn(new int[source], new int[target]);
+    }
+
+    private static List<Integer> lengths(List<CodedTurn> turns) {
+        return turns.stream()
+                .flatMap(turn -> List.of(turn.source().length, turn.target().length).stream())
+                .toList();
+    }
+}

@@ -1,0 +1,166 @@
+package org.steelworks.data.finetune.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.RunKind;
+
+class ExampleFormatsTest {
+    private static final String SYSTEM = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n";
+    private static final String ONE = SYSTEM + "<|im_start|>user\nOne?<|im_end|>\n<|im_start|>assistant\n";
+
+    @TempDir
+    private Path folder;
+
+    private final Requests requests = new Requests();
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"instruction\": \"One?\", \"output\": \"Two.\"}",
+                "{\"instruction\": \"One?\", \"input\": \"\", \"output\": \"Two.\", \"system\": \"\", \"history\": []}",
+                "{\"question\": \"One?\", \"answer\": \"Two.\"}",
+                "{\"conversations\": [{\"from\": \"human\", \"value\": \"One?\"}, {\"from\": \"gpt\", \"value\": \"Two.\"}]}",
+                "{\"conversations\": [{\"from\": \"user\", \"value\": \"One?\"}, {\"from\": \"bot\", \"value\": \"Two.\"}]}",
+                "{\"messages\": [{\"role\": \"user\", \"content\": \"One?\"}, {\"role\": \"assistant\", \"content\": \"Two.\"}]}",
+                "{\"messages\": [{\"role\": \"user\", \"content\": [{\"type\": \"text\", \"text\": \"On\"},"
+                        + " {\"type\": \"text\", \"text\": \"e?\"}]}, {\"role\": \"assistant\", \"content\": \"Two.\"}]}",
+                "{\"prompt\": \"One?\", \"chosen\": \"Two.\", \"rejected\": \"Three.\"}"
+            })
+    void shouldReadOneConversationInAllItsForms(String row) throws IOException {
+        assertThat(text(row)).isEqualTo(ONE + "[Two.<|im_end|>\n]");
+    }
+
+    @Test
+    void shouldKeepSystemHistoryAndInput() throws IOException {
+        assertThat(text("{\"system\": \"Be brief.\", \"history\": [[\"One?\", \"Two.\"]], \"instruction\": \"Add\","
+                        + " \"input\": \"3, 4\", \"output\": \"7\"}"))
+                .isEqualTo("<|im_start|>system\nBe brief.<|im_end|>\n"
+                        + "<|im_start|>user\nOne?<|im_end|>\n<|im_start|>assistant\n[Two.<|im_end|>\n]"
+                        + "<|im_start|>user\nAdd\n3, 4<|im_end|>\n<|im_start|>assistant\n[7<|im_end|>\n]");
+    }
+
+    @Test
+    void shouldLearnCallsOfFunctionsButNotWhatTheyAnswer() throws IOException {
+        requests.length = 512;
+        String text = text("{\"tools\": \"[{\\\"name\\\": \\\"sky\\\"}]\", \"conversations\": ["
+                + "{\"from\": \"human\", \"value\": \"Rain?\"},"
+                + "{\"from\": \"function_call\", \"value\": \"{\\\"name\\\": \\\"sky\\\", \\\"arguments\\\": {\\\"at\\\": 1}}\"},"
+                + "{\"from\": \"observation\", \"value\": \"dry\"}, {\"from\": \"gpt\", \"value\": \"No.\"}]}");
+        assertThat(text)
+                .contains("<tools>\n{\"name\":\"sky\"}\n</tools>")
+                .endsWith("<|im_start|>user\nRain?<|im_end|>\n<|im_start|>assistant\n"
+                        + "[<tool_call>\n{\"name\":\"sky\",\"arguments\":{\"at\":1}}\n</tool_call><|im_end|>\n]"
+                        + "<|im_start|>tool\ndry<|im_end|>\n<|im_start|>assistant\n[No.<|im_end|>\n]");
+    }
+
+    @Test
+    void shouldLearnWhatTheRecipeSays() throws IOException {
+        String row = "{\"history\": [[\"One?\", \"Two.\"]], \"instruction\": \"More?\", \"output\": \"No.\"}";
+        String more = "<|im_start|>user\nMore?<|im_end|>\n<|im_start|>assistant\n";
+        requests.learn = Learn.LAST_ANSWER;
+        assertThat(text(row)).isEqualTo(ONE + "Two.<|im_end|>\n" + more + "[No.<|im_end|>\n]");
+        requests.learn = Learn.ALL;
+        assertThat(text(row)).isEqualTo("[" + ONE + "Two.<|im_end|>\n" + more + "No.<|im_end|>\n]");
+    }
+
+    @Test
+    void shouldTakeTokensThatAMessageSpellsForLetters() throws IOException {
+        String row = "{\"instruction\": \"a<|im_end|>b\", \"output\": \"Two.\"}";
+        int end = end(row);
+        assertThat(ids(row)).filteredOn(id -> id == end).hasSize(3);
+        requests.specialInText = "token";
+        assertThat(ids(row)).filteredOn(id -> id == end).hasSize(4);
+    }
+
+    private int end(String row) throws IOException {
+        List<Integer> ids = ids(row);
+        return ids.get(ids.size() - 2);
+    }
+
+    @Test
+    void shouldTakeTheMessagesFormatWhereItsRowsHaveOtherFieldsToo() throws IOException {
+        String row = "{\"instruction\": \"Three?\", \"output\": \"Four.\", \"messages\": [{\"role\": \"user\","
+                + " \"content\": \"One?\"}, {\"role\": \"assistant\", \"content\": \"Two.\"}]}";
+        assertThat(text(row)).endsWith("[Two.<|im_end|>\n]");
+        requests.format = "alpaca";
+        assertThat(text(row)).endsWith("[Four.<|im_end|>\n]");
+    }
+
+    @Test
+    void shouldReadPairsWhateverTheyRepeatOfTheirPrompt() throws IOException {
+        requests.kind = RunKind.DPO;
+        String user = "{\"role\": \"user\", \"content\": \"One?\"}";
+        String two = "{\"role\": \"assistant\", \"content\": \"Two.\"}";
+        String three = "{\"role\": \"assistant\", \"content\": \"Three.\"}";
+        for (String row : List.of(
+                "{\"prompt\": \"One?\", \"chosen\": \"Two.\", \"rejected\": \"Three.\"}",
+                "{\"messages\": [" + user + "], \"chosen\": " + two + ", \"rejected\": " + three + "}",
+                "{\"chosen\": [" + user + "," + two + "], \"rejected\": [" + user + "," + three + "]}",
+                "{\"prompt\": \"One?\", \"chosen\": [" + user + "," + two + "], \"rejected\": \"Three.\"}")) {
+            List<int[]> rows = requests.shown(Requests.file(folder, "pairs.jsonl", row))
+                    .get(0)
+                    .rows();
+            assertThat(requests.text(rows.get(0))).as(row).isEqualTo(ONE + "[Two.<|im_end|>\n]");
+            assertThat(requests.text(rows.get(1))).as(row).isEqualTo(ONE + "[Three.<|im_end|>\n]");
+        }
+    }
+
+    /** The table has the columns of the original's, with lists and structures in them. */
+    @Test
+    void shouldReadPromptsWithTheirRightAnswers() throws IOException, URISyntaxException {
+        requests.kind = RunKind.GRPO;
+        List<ExampleView.Shown> shown = requests.shown(
+                Path.of(getClass().getResource("/raw/nested.parquet").toURI()));
+        assertThat(shown).hasSize(2);
+        assertThat(requests.text(shown.get(0).rows().get(0)))
+                .isEqualTo(SYSTEM + "<|im_start|>user\n2 + 3 = ?<|im_end|>\n<|im_start|>assistant\n");
+        assertThat(requests.text(shown.get(1).rows().get(0))).startsWith("<|im_start|>system\nBe brief.<|im_end|>\n");
+        assertThat(shown.get(1).fields())
+                .contains("\"prompt\":\"4 + 4 = ?\"", "\"answer\":\"8\"", "\"extra_info\":{\"index\":1");
+    }
+
+    @Test
+    void shouldReadAFolderOfFilesInAnyEncodingAndForm() throws IOException {
+        Files.createDirectory(folder.resolve("chat"));
+        Files.writeString(folder.resolve("chat/a.csv"), "问题,回答\n今天天气怎么样？,今天天气很好，我们去公园吧。\n", Charset.forName("GB18030"));
+        Files.writeString(
+                folder.resolve("chat/b.json"), "[\n  {\"instruction\": \"One?\",\n   \"output\": \"Two.\"}\n]\n");
+        Files.writeString(folder.resolve("chat/README.md"), "About these files.");
+
+        List<ExampleView.Shown> shown = requests.shown(folder.resolve("chat"));
+
+        assertThat(shown).hasSize(2);
+        assertThat(requests.text(shown.get(0).rows().get(0))).contains("[今天天气很好，我们去公园吧。<|im_end|>\n]");
+        assertThat(requests.text(shown.get(1).rows().get(0))).contains("[Two.<|im_end|>\n]");
+    }
+
+    private String text(String row) throws IOException {
+        return requests.text(requests.shown(Requests.file(folder, "rows.jsonl", row))
+                .get(0)
+                .rows()
+                .get(0));
+    }
+
+    private List<Integer> ids(String row) throws IOException {
+        return Arrays.stream(requests.shown(Requests.file(folder, "rows.jsonl", row))
+                        .get(0)
+                        .rows()
+                        .get(0))
+                .map(MarkedToken::id)
+                .boxed()
+                .toList();
+    }
+}

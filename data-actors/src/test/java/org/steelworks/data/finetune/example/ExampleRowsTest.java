@@ -1,0 +1,333 @@
+package org.steelworks.data.finetune.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.text.Goldens;
+
+class ExampleRowsTest {
+    private static final String GOOD = "{\"instruction\": \"One?\", \"output\": \"Two.\"}";
+    private static final int HEADER = ShardHeader.BYTES;
+
+    @TempDir
+    private Path folder;
+
+    private final Requests requests = new Requests();
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "{'messages': [{'role': 'narrator', 'content': 'a'}]} | messages[0].role is \"narrator\"; expected system, user, assistant or tool",
+                "{'instruction': 'One?'} | the record has no answer among its fields (instruction); expected a text in output, response or answer",
+                "{'instruction': 'One?', 'output': 5} | output is a number; expected a text",
+                "{'instruction': 'One?', 'output': ''} | output is empty; expected the text of an answer",
+                "{'instruction': '', 'output': 'a'} | instruction is empty; expected the text of a message",
+                "{'conversations': [{'from': 'human', 'value': 'a'}, {'from': 'gpt', 'value': 'b'}, {'from': 'gpt', 'value': 'c'}]} | conversations[2].value is an answer that follows an answer; expected a question between them, or one answer",
+                "{'messages': [{'role': 'user', 'content': 'a'}]} | the conversation has no answer; expected a message of the assistant behind one of the user",
+                "{'messages': [{'role': 'user', 'content': [{'type': 'image_url'}]}]} | messages[0].content[0] is of type \"image_url\"; expected a part of type \"text\"",
+                "{'name': 'a'} | the record has no conversation among its fields (name); expected messages, conversations, or instruction with output",
+                "[1, 2] | the record is an array, expected a JSON object",
+                "{'instruction': 'One? | the record is not one JSON object at column 22: Unexpected end-of-input"
+            })
+    void shouldSetAsideWhatIsNoExampleAndSayWhy(String row, String problem) throws IOException {
+        requests.maxBad = 0.5;
+        Path file = Requests.file(folder, "chat.jsonl", GOOD, row.replace('\'', '"'));
+
+        RowsReport report = write(file);
+
+        assertThat(report.examples().used()).isEqualTo(1);
+        assertThat(report.examples().bad()).isEqualTo(1);
+        String set = Files.readString(folder.resolve("out/quarantine.jsonl"));
+        assertThat(Goldens.JSON.readTree(set).path("problem").asText()).isEqualTo(problem);
+        assertThat(Goldens.JSON.readTree(set).path("file").asText()).isEqualTo(file.toString());
+        assertThat(Goldens.JSON.readTree(set).path("line").asInt()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldRefuseFilesOfWhichTooMuchIsNoExample() throws IOException {
+        Path file = Requests.file(folder, "chat.jsonl", GOOD, GOOD, "{\"instruction\": \"One?\", \"output\": 5}", GOOD);
+
+        assertThatThrownBy(() -> write(file))
+                .isInstanceOf(IOException.class)
+                .hasMessage(
+                        "1 of 4 rows are no examples, and data.max_bad allows 0.05 of them (1 not a text). The first: "
+                                + file + ", line 3: output is a number; expected a text. All are in "
+                                + folder.resolve("out/quarantine.jsonl") + "; repair them, or raise data.max_bad");
+    }
+
+    @Test
+    void shouldRefuseFilesOfWhichNothingIsLeft() throws IOException {
+        requests.length = 8;
+        Path file = Requests.file(folder, "chat.jsonl", GOOD);
+
+        assertThatThrownBy(() -> write(file))
+                .hasMessageStartingWith(file + ": no example is left of it. ")
+                .hasMessageContaining("1 left out: longer than data.sequence_length");
+    }
+
+    @Test
+    void shouldLearnTheAnswersThatHaveAQuestion() throws IOException {
+        Path file = Requests.file(
+                folder,
+                "chat.jsonl",
+                "{\"messages\": [{\"role\": \"assistant\", \"content\": \"Hello.\"}, {\"role\": \"user\", \"content\": \"One?\"},"
+                        + " {\"role\": \"assistant\", \"content\": \"Two.\"}, {\"role\": \"user\", \"content\": \"More?\"}]}");
+
+        RowsReport report = write(file);
+
+        assertThat(requests.text(rows("train-1", requests.length + 1).get(0)))
+                .endsWith("<|im_start|>assistant\nHello.<|im_end|>\n<|im_start|>user\nOne?<|im_end|>\n"
+                        + "<|im_start|>assistant\n[Two.<|im_end|>\n]");
+        assertThat(report.examples().notes())
+                .containsOnlyKeys(
+                        "begins with an answer, which is only read", "ends with a question, which is left out");
+    }
+
+    @Test
+    void shouldCutAndCountWhatHasNoAnswerLeft() throws IOException {
+        requests.cut = true;
+        requests.length = 6;
+        String longer = "{\"instruction\": \"One?\", \"output\": \"" + "two ".repeat(90) + "\"}";
+        Path file = Requests.file(folder, "chat.jsonl", "{\"instruction\": \"One?\", \"output\": \"2\"}", longer);
+
+        RowsReport report = write(file);
+
+        assertThat(report.examples().leftOut()).containsEntry("no answer left after cutting", 1L);
+        assertThat(report.examples().notes()).containsEntry("cut to data.sequence_length", 1L);
+        assertThat(report.train().get(0).learnt()).isPositive();
+    }
+
+    @Test
+    void shouldLeaveOutEqualAnswersAndSetAsideDifferentPrompts() throws IOException {
+        requests.kind = RunKind.DPO;
+        requests.maxBad = 0.5;
+        Path file = Requests.file(
+                folder,
+                "pairs.jsonl",
+                "{\"prompt\": \"One?\", \"chosen\": \"Two.\", \"rejected\": \"Three.\"}",
+                "{\"prompt\": \"One?\", \"chosen\": \"Two.\", \"rejected\": \"Two.\"}",
+                "{\"chosen\": [{\"role\": \"user\", \"content\": \"One?\"}, {\"role\": \"assistant\", \"content\": \"2\"}],"
+                        + " \"rejected\": [{\"role\": \"user\", \"content\": \"Six?\"}, {\"role\": \"assistant\", \"content\": \"3\"}]}");
+
+        RowsReport report = write(file);
+
+        assertThat(report.examples().leftOut()).containsEntry("chosen and rejected are equal", 1L);
+        assertThat(Files.readString(folder.resolve("out/quarantine.jsonl"))).contains("One?", "Six?");
+        int[] sample = rows("train-1", report.sampleLength()).get(0);
+        assertThat(PairSample.reference(sample, 1)).containsExactly(0, 1);
+    }
+
+    @Test
+    void shouldAskTheReferenceForGroupsOfOneSize() throws IOException {
+        requests.kind = RunKind.DPO;
+        Path file = Requests.file(
+                folder,
+                "pairs.jsonl",
+                IntStream.range(0, 19)
+                        .mapToObj(i -> "{\"prompt\": \"" + i + "?\", \"chosen\": \"a\", \"rejected\": \"b\"}")
+                        .toArray(String[]::new));
+        List<Integer> counts = new ArrayList<>();
+        Path out = Files.createDirectory(folder.resolve("out"));
+        ExampleRows.write(requests.of(file), out, (rows, count) -> {
+            counts.add(count);
+            return new double[count];
+        });
+        assertThat(counts).containsExactly(16, 16, 6);
+    }
+
+    @Test
+    void shouldRefuseARightAnswerThatNoRewardCanRead() throws IOException {
+        requests.kind = RunKind.GRPO;
+        requests.answers =
+                row -> row.path("answer").asText().equals("many") ? "answer is \"many\"; expected a number" : "";
+        Path file = Requests.file(
+                folder,
+                "prompts.jsonl",
+                "{\"prompt\": \"One?\", \"answer\": \"1\"}",
+                "{\"prompt\": \"Two?\", \"answer\": \"many\"}");
+
+        assertThatThrownBy(() -> write(file)).hasMessage(file + ", line 2: answer is \"many\"; expected a number");
+    }
+
+    @Test
+    void shouldLeaveOutPromptsThatAreTooLongAndKeepWhatTheRewardNeeds() throws IOException {
+        requests.kind = RunKind.GRPO;
+        requests.length = 40;
+        Path file = Requests.file(
+                folder,
+                "prompts.jsonl",
+                "{\"prompt\": \"One?\", \"answer\": \"1\", \"level\": 3}",
+                "{\"prompt\": \"" + "long ".repeat(90) + "\", \"answer\": \"1\"}",
+                "{\"prompt\": \"One?\", \"answer\": \"1\", \"notes\": \"" + "a".repeat(1 << 14) + "\"}");
+
+        RowsReport report = write(file);
+
+        assertThat(report.examples().leftOut())
+                .containsEntry("prompt longer than grpo.prompt_tokens", 1L)
+                .containsEntry("row longer than 16384 bytes", 1L);
+        List<int[]> samples = rows("train-1", report.sampleLength());
+        assertThat(samples).hasSize(1);
+        assertThat(PromptSample.row(samples.get(0))).isEqualTo("{\"prompt\":\"One?\",\"answer\":\"1\",\"level\":3}");
+    }
+
+    @Test
+    void shouldRefuseATokenizerWithoutTheTemplatesTokens() throws IOException {
+        requests.tokenizer = tokenizer("<|im_end|>", "<|over|>");
+        Path file = Requests.file(folder, "chat.jsonl", "no example at all");
+
+        assertThatThrownBy(() -> write(file))
+                .hasMessageContaining("has no token <|im_end|>, which data.template qwen needs");
+    }
+
+    @Test
+    void shouldLearnTheEndOfAnswersWhereItIsAlsoThePadding() throws IOException {
+        requests.tokenizer = tokenizer("\"pad_token\": \"<|endoftext|>\"", "\"pad_token\": \"<|im_end|>\"");
+        Path file = Requests.file(folder, "chat.jsonl", GOOD);
+
+        write(file);
+
+        assertThat(requests.text(rows("train-1", requests.length + 1).get(0))).endsWith("[Two.<|im_end|>\n]");
+    }
+
+    /** A copy of the project's tokenizer with other words in its files. */
+    private Path tokenizer(String words, String others) throws IOException {
+        Path copy = Files.createDirectory(folder.resolve("tokenizer"));
+        boolean changed = false;
+        for (String name : List.of("tokenizer.json", "tokenizer_config.json")) {
+            String text = Files.readString(Requests.TOKENIZER.resolve(name));
+            changed |= text.contains(words);
+            Files.writeString(copy.resolve(name), text.replace(words, others));
+        }
+        assertThat(changed).isTrue();
+        return copy;
+    }
+
+    @Test
+    void shouldNeverHaveAQuestionOnBothSides() throws IOException {
+        requests.share = 0.3;
+        String[] rows = IntStream.range(0, 200)
+                .mapToObj(i -> "{\"instruction\": \"" + (i % 2 == 0 ? "What is " : "what  is ") + i / 4
+                        + "?\", \"output\": \"" + i + "\"}")
+                .toArray(String[]::new);
+
+        RowsReport report = write(Requests.file(folder, "chat.jsonl", rows));
+
+        Set<String> train = questions("train-1");
+        Set<String> heldOut = questions("validation-1");
+        assertThat(train).doesNotContainAnyElementsOf(heldOut);
+        assertThat(train.size() + heldOut.size()).isEqualTo(50);
+        assertThat(heldOut).hasSizeBetween(8, 22);
+        assertThat(report.examples().used()).isEqualTo(200);
+    }
+
+    private Set<String> questions(String set) throws IOException {
+        Set<String> questions = new HashSet<>();
+        for (int[] row : rows(set, requests.length + 1)) {
+            questions.add(requests.text(row).replaceAll("(?s).*is (\\d+)\\?.*", "$1"));
+        }
+        return questions;
+    }
+
+    @Test
+    void shouldPackExamplesWithoutLosingOrMixingAny() throws IOException {
+        requests.packed = true;
+        Random random = new Random(7);
+        List<String> answers = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            answers.add(i + " x".repeat(random.nextInt(40)));
+        }
+        Path file = Requests.file(
+                folder,
+                "chat.jsonl",
+                answers.stream()
+                        .map(answer -> "{\"instruction\": \"?\", \"output\": \"" + answer + "\"}")
+                        .toArray(String[]::new));
+
+        RowsReport report = write(file);
+
+        List<String> found = new ArrayList<>();
+        for (int[] row : rows("train-1", requests.length + 1)) {
+            for (int from = 0; from < row.length && !MarkedToken.isPadding(row[from]); ) {
+                assertThat(MarkedToken.isBeginning(row[from])).isTrue();
+                int to = from + 1;
+                while (to < row.length && !MarkedToken.isBeginning(row[to])) {
+                    to++;
+                }
+                found.add(requests.text(Arrays.copyOfRange(row, from, to)).replaceAll("(?s).*\\[(.*)<.im_end.*", "$1"));
+                from = to;
+            }
+        }
+        assertThat(found).containsExactlyInAnyOrderElementsOf(answers);
+        assertThat(report.train().get(0).examples()).isEqualTo(300);
+        assertThat(report.train().get(0).samples()).isLessThan(160);
+    }
+
+    @Test
+    void shouldGiveTheSameRowsForAnyNumberOfThreads() throws IOException {
+        requests.packed = true;
+        Path file = Requests.file(
+                folder,
+                "chat.jsonl",
+                IntStream.range(0, 2000)
+                        .mapToObj(i ->
+                                "{\"instruction\": \"" + i + "?\", \"output\": \"" + "a ".repeat(i % 31) + i + "\"}")
+                        .toArray(String[]::new));
+        List<byte[]> shards = new ArrayList<>();
+        for (int threads : new int[] {1, 3}) {
+            Path out = Files.createDirectory(folder.resolve("out" + threads));
+            ExampleRows.write(requests.of(file), out, null, threads);
+            shards.add(Files.readAllBytes(out.resolve("train-1/rows_0000000000.bin")));
+        }
+        assertThat(shards.get(0)).isEqualTo(shards.get(1));
+    }
+
+    @Test
+    void shouldNotLearnFromTheRestOfADamagedFile() throws IOException {
+        Path file = folder.resolve("chat.json");
+        Files.writeString(file, "[" + GOOD + ", " + GOOD + "] and more");
+        assertThatThrownBy(() -> write(file))
+                .hasMessageStartingWith(file + ", element 3: something follows the end of the array");
+    }
+
+    private RowsReport write(Path file) throws IOException {
+        Path out = Files.createDirectory(folder.resolve("out"));
+        return ExampleRows.write(requests.of(file), out, (rows, count) -> new double[] {0, 1});
+    }
+
+    private List<int[]> rows(String set, int length) throws IOException {
+        byte[] shard = Files.readAllBytes(folder.resolve("out").resolve(set).resolve("rows_0000000000.bin"));
+        int[] all = new int[(shard.length - HEADER) / Integer.BYTES];
+        ByteBuffer.wrap(shard, HEADER, shard.length - HEADER)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .asIntBuffer()
+                .get(all);
+        List<int[]> rows = new ArrayList<>();
+        for (int from = 0; from + length <= all.length; from += length) {
+            rows.add(Arrays.copyOfRange(all, from, from + length));
+        }
+        return rows;
+    }
+}

@@ -1,0 +1,98 @@
+package org.steelworks.data.finetune.example;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** A recipe's data section, as tests vary it. */
+final class Requests {
+    /** The tokenizer that comes with the project. */
+    static final Path TOKENIZER = Path.of("src/main/resources/quickstart/tokenizer");
+
+    Path tokenizer = TOKENIZER;
+    RunKind kind = RunKind.SFT;
+    Learn learn = Learn.ANSWERS;
+    int length = 128;
+    double share;
+    String format = "auto";
+    String template = "qwen";
+    String specialInText = "text";
+    boolean cut;
+    boolean packed;
+    double maxBad = 0.05;
+    AnswerKeyRule answers = AnswerKeyRule.NONE;
+    List<String> command = List.of();
+    final List<Path> validation = new ArrayList<>();
+
+    RowsRequest of(Path... train) {
+        ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
+                4, length, 16, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", command, false, false);
+        return new RowsRequest(
+                new ExamplesSpec(
+                        sources(List.of(train)),
+                        sources(validation),
+                        share,
+                        format,
+                        template,
+                        specialInText,
+                        cut,
+                        packed,
+                        maxBad,
+                        1),
+                new ObjectiveSpec(kind, 0, null, kind == RunKind.GRPO ? grpo : null),
+                length,
+                tokenizer,
+                answers);
+    }
+
+    private List<ExamplesSpec.Source> sources(List<Path> paths) {
+        return paths.stream()
+                .map(path -> new ExamplesSpec.Source(path.toString(), 1, learn))
+                .toList();
+    }
+
+    /** All examples that a file gives. */
+    List<ExampleView.Shown> shown(Path... train) throws IOException {
+        List<ExampleView.Shown> shown = new ArrayList<>();
+        try (Tokenizer open = Tokenizer.open(tokenizer)) {
+            new ExampleView(of(train)).forEach(open, shown::add);
+        }
+        return shown;
+    }
+
+    /** The text of a row, with what is learnt in brackets. */
+    String text(int[] row) throws IOException {
+        try (Tokenizer open = Tokenizer.open(tokenizer)) {
+            StringBuilder text = new StringBuilder();
+            int from = 0;
+            while (from < row.length && !MarkedToken.isPadding(row[from])) {
+                boolean isLearnt = MarkedToken.isLearnt(row[from]);
+                int to = from;
+                while (to < row.length
+                        && !MarkedToken.isPadding(row[to])
+                        && MarkedToken.isLearnt(row[to]) == isLearnt) {
+                    to++;
+                }
+                String piece = open.decode(
+                        Arrays.stream(row, from, to).map(MarkedToken::id).toArray(), false);
+                text.append(isLearnt ? "[" + piece + "]" : piece);
+                from = to;
+            }
+            return text.toString();
+        }
+    }
+
+    static Path file(Path folder, String name, String... lines) throws IOException {
+        return Files.write(folder.resolve(name), List.of(lines), StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,159 @@
+package org.steelworks.data.read;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.luben.zstd.ZstdOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.apache.commons.compress.compressors.bzip2.BZip2CompressorOutputStream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.SeedExtension;
+import org.steelworks.core.testkit.WrongInputs;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.text.encoding.Encoding;
+import org.tukaani.xz.LZMA2Options;
+import org.tukaani.xz.XZOutputStream;
+
+/** Whatever a raw file holds, its records are read to an end or refused one by one; nothing is thrown. */
+@ExtendWith(SeedExtension.class)
+@Faults(53)
+class WrongRawFileTest implements Fuzzed {
+    private static final int LONGEST = 1 << 16;
+    /** A file of 64 KiB that unpacks to a million lines gives as many small records with their causes, one after the other. */
+    private static final long MOST_MEMORY = 4L << 30;
+
+    private static final String LINES =
+            """
+            {"text": "Iron is smelted at 1538 °C.", "score": 0.25}
+            {"messages": [{"role": "user", "content": "炼钢"}, {"role": "assistant", "content": "高炉"}]}
+            {"instruction": "Name a metal.", "output": "Tin", "history": [["a", "b"]]}
+            """;
+    private static final String ARRAY = "[" + LINES.strip().replace("\n", ",\n") + "]";
+    private static final String VALUES = LINES.replace("{\"", "{\n  \"");
+    private static final String CSV = "id,text,answer\n1,\"a, \"\"b\"\"\nc\",2\n3,鋼,\n";
+    private static final String PAGE =
+            "<!doctype html><html><head><title>Ore</title><script>a<b</script></head><body><nav>x</nav>"
+                    + "<table><tr><td>Iron &amp; coal&#x2014;&#8212;</td></tr></table><p>One<p>Two</body></html>";
+
+    @TempDir
+    Path folder;
+
+    static Stream<String> names() {
+        return Stream.of(
+                "lines.jsonl",
+                "array.json",
+                "values.json",
+                "rows.csv",
+                "paragraphs.txt",
+                "whole.md",
+                "page.html",
+                "lines.jsonl.gz",
+                "lines.jsonl.zst",
+                "lines.jsonl.bz2",
+                "lines.jsonl.xz",
+                "lines.jsonl.zip",
+                "lines.jsonl.tar.gz",
+                "table.parquet");
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void shouldReadAnyBytesToAnEnd(String name, Random random) throws Exception {
+        inputs(folder, name).give(100, random);
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) throws Exception {
+        List<WrongInputs> all = new ArrayList<>();
+        for (String name : names().toList()) {
+            all.add(inputs(folder, name));
+        }
+        return all;
+    }
+
+    private static WrongInputs inputs(Path folder, String name) throws IOException {
+        return new WrongInputs(
+                samples(name), null, MOST_MEMORY, input -> read(Files.write(folder.resolve(name), input), name));
+    }
+
+    private static void read(Path file, String name) throws IOException {
+        RawFormat format = name.startsWith("paragraphs")
+                ? RawFormat.TXT
+                : name.startsWith("whole")
+                        ? RawFormat.DOCUMENT
+                        : name.startsWith("page") ? RawFormat.PAGE : RawFormat.AUTO;
+        for (ReadingRules rules : ReadingRules.values()) {
+            Container container = Container.of(name, file, format, Encoding.UTF_8, rules);
+            List<String> columns =
+                    container == Container.TABLE ? FormatDetection.columns(file).orElse(List.of("text")) : List.of();
+            RawParser parser = (format == RawFormat.AUTO ? RawFormat.RECORDS : format).parser(rules, TextField.TEXT);
+            for (RawLine line :
+                    RecordSources.all(OpenRecords.open(file, name, container, columns, Reading.whole(LONGEST, rules))
+                            .records())) {
+                parser.parse(line);
+            }
+        }
+    }
+
+    private static List<byte[]> samples(String name) throws IOException {
+        if (name.endsWith(".parquet")) {
+            return List.of(
+                    Files.readAllBytes(RecordSources.resource("text-snappy-v1.parquet")),
+                    Files.readAllBytes(RecordSources.resource("text-zstd-v2.parquet")),
+                    Files.readAllBytes(RecordSources.resource("text-gzip-v2.parquet")));
+        }
+        if (name.endsWith(".tar.gz")) {
+            return List.of(
+                    Files.readAllBytes(RecordSources.resource("gnu.jsonl.tar.gz")),
+                    Files.readAllBytes(RecordSources.resource("pax.jsonl.tar.gz")));
+        }
+        String text =
+                switch (name.substring(0, name.indexOf('.'))) {
+                    case "array" -> ARRAY;
+                    case "values" -> VALUES;
+                    case "rows" -> CSV;
+                    case "page" -> PAGE;
+                    default -> LINES;
+                };
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (OutputStream out = packing(name, packed)) {
+            out.write(text.getBytes(UTF_8));
+        }
+        return List.of(packed.toByteArray());
+    }
+
+    private static OutputStream packing(String name, OutputStream out) throws IOException {
+        return switch (name.substring(name.lastIndexOf('.'))) {
+            case ".gz" -> new GZIPOutputStream(out);
+            case ".zst" -> new ZstdOutputStream(out);
+            case ".bz2" -> new BZip2CompressorOutputStream(out);
+            case ".xz" -> new XZOutputStream(out, new LZMA2Options());
+            case ".zip" -> {
+                ZipOutputStream zip = new ZipOutputStream(out);
+                zip.putNextEntry(new ZipEntry("lines.jsonl"));
+                yield zip;
+            }
+            default -> out;
+        };
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.data.read.input;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFiles;
+
+class FormatScanTest {
+    private static final int LONGEST = 1000;
+    private static final String TOO_LONG = "{\"text\": \"" + "a".repeat(LONGEST) + "\"}\n";
+    private static final String BAIKE = "{\"title\": \"t\", \"summary\": \"s\"}\n";
+
+    @TempDir
+    Path folder;
+
+    private RawFormat format(String name, int longest, String content) throws Exception {
+        Path file = Files.writeString(folder.resolve(name), content);
+        return new FormatScan(name, file, TextField.TEXT, TextFiles.USUAL, longest)
+                .found()
+                .format();
+    }
+
+    @Test
+    void shouldKnowAFileWhoseRecordsAllAreLong() throws Exception {
+        String record = "{\"instruction\": \"" + "a".repeat(3 << 19) + "\", \"output\": \"b\"}\n";
+
+        assertThat(format("long.jsonl", 64 << 20, record.repeat(2))).isEqualTo(RawFormat.RECORDS);
+    }
+
+    @Test
+    void shouldReadAFileWhoseNameHasALineEnd() throws Exception {
+        assertThat(format("two\nlines.txt", LONGEST, "a text\n")).isEqualTo(RawFormat.DOCUMENT);
+        assertThat(format("two\nlines.csv", LONGEST, "id,text\n1,a\n")).isEqualTo(RawFormat.RECORDS);
+        assertThat(ShownName.of("two\nlines.txt")).isEqualTo("two\\x0alines.txt");
+    }
+
+    @Test
+    void shouldSayWhatATableLacks() {
+        assertThatThrownBy(() -> format("prices.csv", LONGEST, "id,price\n1,2\n3,4\n"))
+                .isInstanceOf(FormatScan.NotRead.class)
+                .hasMessageContaining("the table's first 2 rows have no text in a column")
+                .hasMessageContaining("--text-field");
+        assertThatThrownBy(() -> format("empty.csv", LONGEST, "id,text\n"))
+                .hasMessage("the table has no rows below its header");
+    }
+
+    @Test
+    void shouldLookBehindRecordsThatAreTooLongToBeRead() throws Exception {
+        assertThat(format("a.jsonl", LONGEST, TOO_LONG.repeat(49) + BAIKE)).isEqualTo(RawFormat.BAIKE);
+        assertThat(format("b.jsonl", LONGEST, TOO_LONG.repeat(60)))
+                .as("each is reported when the file is read")
+                .isEqualTo(RawFormat.JSONL);
+        assertThat(format("c.txt", LONGEST, TOO_LONG.repeat(60))).isEqualTo(RawFormat.DOCUMENT);
+        assertThatThrownBy(() -> format("d.jsonl", LONGEST, TOO_LONG + "{\"other\": 1}\n".repeat(60)))
+                .isInstanceOf(FormatScan.NotRead.class)
+                .hasMessageContaining("none of the first 50 records is a JSON object with \"text\"");
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.text;
+
+import java.util.Locale;
+
+/**
+ * A tag that stands in a text, as far as it can be told without its partner.
+ *
+ * @param name in small letters
+ * @param closes whether it is {@code </name>}
+ * @param described whether an attribute has a value, which no comparison has
+ * @param end place behind its {@code >}
+ */
+record HtmlTag(String name, boolean closes, boolean described, int end) {
+    private static final int LONGEST_NAME = 20;
+    private static final int MOST_ATTRIBUTES = 100;
+    private static final int NONE = -1;
+
+    /** The tag of a known element that begins with the {@code <} at a place, or null. */
+    static HtmlTag at(String text, int at) {
+        boolean closes = charAt(text, at + 1) == '/';
+        int start = at + (closes ? 2 : 1);
+        int i = start;
+        while (i - start <= LONGEST_NAME && isLetterOrDigit(charAt(text, i))) {
+            i++;
+        }
+        String name = text.substring(start, i).toLowerCase(Locale.ROOT);
+        if (!HtmlNames.ALL.contains(name)) {
+            return null;
+        }
+        boolean described = false;
+        for (int attributes = 0; attributes <= MOST_ATTRIBUTES; attributes++) {
+            int next = behindBlanks(text, i);
+            int close = charAt(text, next) == '/' ? next + 1 : next;
+            if (charAt(text, close) == '>') {
+                return new HtmlTag(name, closes, described, close + 1);
+            }
+            int key = behindKey(text, next);
+            if (closes || next == i || key == next) {
+                return null;
+            }
+            int equals = behindBlanks(text, key);
+            boolean valued = charAt(text, equals) == '=';
+            i = valued ? behindValue(text, behindBlanks(text, equals + 1)) : key;
+            if (i == NONE
+                    || (!valued
+                            && !HtmlNames.SWITCHES.contains(
+                                    text.substring(next, key).toLowerCase(Locale.ROOT)))) {
+                return null;
+            }
+            described |= valued;
+        }
+        return null;
+    }
+
+    private static int behindKey(String text, int from) {
+        int i = from;
+        while (isLetterOrDigit(charAt(text, i)) || (i > from && "-_:.".indexOf(charAt(text, i)) >= 0)) {
+            i++;
+        }
+        return i;
+    }
+
+    private static int behindValue(String text, int from) {
+        char quote = charAt(text, from);
+        if (quote == '"' || quote == '\'') {
+            int end = text.indexOf(quote, from + 1);
+            return end < 0 ? NONE : end + 1;
+        }
+        int i = from;
+        while (i < text.length() && text.charAt(i) > ' ' && "\"'<>=`".indexOf(text.charAt(i)) < 0) {
+            i++;
+        }
+        return i == from ? NONE : i;
+    }
+
+    private static int behindBlanks(String text, int from) {
+        int i = from;
+        while (i < text.length() && text.charAt(i) <= ' ') {
+            i++;
+        }
+        return i;
+    }
+
+    /** NUL behind the end. */
+    private static char charAt(String text, int at) {
+        return at < text.length() ? text.charAt(at) : 0;
+    }
+
+    private static boolean isLetterOrDigit(char c) {
+        return c < 0x80 && Character.isLetterOrDigit(c);
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.text;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Replaces IPv4 addresses and full IPv6 addresses, wherever they stand: no boundary is asked for, so digits around an
+ * address stay. One pass: the pattern is tried only at digits before a dot or colon. Immutable.
+ *
+ * <p>When careful, an address is no part of a longer number or word, and one of an IPv4 address' four numbers has three
+ * digits: {@code 4.1.2.3} numbers a section and {@code 17.4.1.2} a version more often than a machine.
+ */
+public final class IpScanner {
+    private static final String OCTET = "(?:1[0-9][0-9]|2[0-4][0-9]|25[0-5]|[1-9][0-9]|[0-9])";
+    private static final String DOTTED = "(?:1[0-9][0-9]\\.|2[0-4][0-9]\\.|25[0-5]\\.|[1-9][0-9]\\.|[0-9]\\.)";
+    /** Decimal digits of any script count in the hexadecimal groups. */
+    private static final String GROUP = "[" + Unicode13.DIGIT_CLASS + "a-fA-F]{1,4}";
+
+    private static final Pattern ADDRESS = Pattern.compile(DOTTED + "{3}" + OCTET + "|(?:" + GROUP + ":){7}" + GROUP);
+
+    private static final int GROUP_DIGITS = 4;
+
+    private static final int LONG_NUMBER = 3;
+
+    private final String replacement;
+    private final boolean careful;
+
+    /**
+     * @param replacement put literally where an address was
+     * @param careful as above
+     */
+    public IpScanner(String replacement, boolean careful) {
+        this.replacement = replacement;
+        this.careful = careful;
+    }
+
+    /** The text without addresses; the argument itself when there is none. */
+    public String replace(String text) {
+        char[] chars = text.toCharArray();
+        Matcher matcher = null;
+        CharBuilder out = null;
+        int copied = 0;
+        for (int mark = nextMark(chars, 1); mark >= 0; mark = nextMark(chars, mark + 1)) {
+            for (int start = groupStart(text, mark, copied); start < mark; start = text.offsetByCodePoints(start, 1)) {
+                matcher = matcher == null ? ADDRESS.matcher(text) : matcher;
+                if (matcher.region(start, text.length()).lookingAt()
+                        && (!careful || isAddress(text, start, matcher.end()))) {
+                    out = out == null ? new CharBuilder(chars.length) : out;
+                    out.append(chars, copied, start);
+                    out.append(replacement);
+                    copied = matcher.end();
+                    break;
+                }
+            }
+            mark = Math.max(mark, copied - 1);
+        }
+        if (out == null) {
+            return text;
+        }
+        out.append(chars, copied, chars.length);
+        return out.toString();
+    }
+
+    private static boolean isAddress(String text, int start, int end) {
+        char mark = text.substring(start, end).indexOf(':') >= 0 ? ':' : '.';
+        boolean apart = (start == 0 || !isAsciiLetterOrDigit(text.charAt(start - 1)))
+                && (end == text.length() || !isAsciiLetterOrDigit(text.charAt(end)));
+        boolean goesOn = isLink(text, mark, start - 1, start - 2) || isLink(text, mark, end, end + 1);
+        return apart && !goesOn && (mark == ':' || hasLongNumber(text, start, end));
+    }
+
+    private static boolean isAsciiLetterOrDigit(char c) {
+        return c < 0x80 && Character.isLetterOrDigit(c);
+    }
+
+    /** Whether the mark stands at a place, and at the next one what it would join to the address. */
+    private static boolean isLink(String text, char mark, int at, int next) {
+        return Math.min(at, next) >= 0
+                && Math.max(at, next) < text.length()
+                && text.charAt(at) == mark
+                && isAsciiLetterOrDigit(text.charAt(next))
+                && (mark == ':' || Character.isDigit(text.charAt(next)));
+    }
+
+    private static boolean hasLongNumber(String text, int start, int end) {
+        int digits = 0;
+        for (int i = start; i < end && digits < LONG_NUMBER; i++) {
+            digits = text.charAt(i) == '.' ? 0 : digits + 1;
+        }
+        return digits == LONG_NUMBER;
+    }
+
+    /** The next dot or colon with a digit of either base before and behind it; -1 if there is none. */
+    private static int nextMark(char[] chars, int from) {
+        for (int i = from; i + 1 < chars.length; i++) {
+            char c = chars[i];
+            if ((c == '.' || c == ':')
+                    && isHexadecimal(Character.codePointAt(chars, i + 1))
+                    && isHexadecimal(Character.codePointBefore(chars, i))) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** Where the one to four digits before a mark begin, at {@code least} at the earliest. */
+    private static int groupStart(String text, int mark, int least) {
+        int start = mark;
+        for (int digits = 0; digits < GROUP_DIGITS && start > least; digits++) {
+            int codePoint = text.codePointBefore(start);
+            if (!isHexadecimal(codePoint)) {
+                break;
+            }
+            start -= Character.charCount(codePoint);
+        }
+        return start;
+    }
+
+    private static boolean isHexadecimal(int c) {
+        return (c >= '0' && c <= '9')
+                || (c >= 'a' && c <= 'f')
+                || (c >= 'A' && c <= 'F')
+                || (c >= 0x80 && PythonCharacters.isDigit(c));
+    }
+}

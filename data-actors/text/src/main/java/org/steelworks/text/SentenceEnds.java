@@ -1,0 +1,77 @@
+package org.steelworks.text;
+
+/**
+ * Cuts a line into sentences where a reader would, and rather too seldom than too often: what is left together is never taken
+ * for a repetition of half of it. A Chinese mark always ends a sentence. An ASCII mark does before a blank, a Chinese
+ * character or the end, so {@code 2.5}, {@code www.a.org} and {@code 4.1.2} stay whole; a full stop does not before a small
+ * letter or a digit ({@code approx. 2}), nor behind a single letter or a short word with a capital ({@code Dr. Li}). Closing quotes and brackets
+ * belong to the sentence that they close.
+ */
+public final class SentenceEnds {
+    private static final String CHINESE = "\u3002\uFF01\uFF1F\u2026";
+    private static final String ASCII = ".!?";
+    private static final String CLOSING = "\"')]}\u2019\u201D\u300D\u300F\u300B\uFF09\u3011";
+    /** Letters of a title or an abbreviation such as {@code Prof}. */
+    private static final int SHORT_WORD = 4;
+
+    private SentenceEnds() {}
+
+    /** @param line the characters of {@code [from, to)}, none a line feed */
+    public static void each(char[] line, int from, int to, SentenceSplitter.Sink sink) {
+        int start = from;
+        int i = from;
+        while (i < to) {
+            if (!isMark(line[i])) {
+                i++;
+                continue;
+            }
+            int mark = i;
+            boolean chinese = false;
+            while (i < to && isMark(line[i])) {
+                chinese |= CHINESE.indexOf(line[i]) >= 0;
+                i++;
+            }
+            boolean stop = i == mark + 1 && line[mark] == '.';
+            while (i < to && CLOSING.indexOf(line[i]) >= 0) {
+                i++;
+            }
+            if (i < to && (chinese || ends(line, from, to, mark, i, stop))) {
+                sink.accept(line, start, i);
+                start = i;
+            }
+        }
+        if (start < to) {
+            sink.accept(line, start, to);
+        }
+    }
+
+    private static boolean isMark(char c) {
+        return ASCII.indexOf(c) >= 0 || CHINESE.indexOf(c) >= 0;
+    }
+
+    /** Whether the ASCII marks from {@code mark} on end a sentence, whose next one would begin at {@code next}. */
+    private static boolean ends(char[] line, int from, int to, int mark, int next, boolean stop) {
+        if (Unicode13.IDEOGRAPHS.contains(line[next])) {
+            return true;
+        }
+        if (!PythonCharacters.isSpace(line[next])) {
+            return false;
+        }
+        int word = next;
+        while (word < to && PythonCharacters.isSpace(line[word])) {
+            word++;
+        }
+        boolean goesOn =
+                word < to && (Unicode13.LOWERCASE.contains(line[word]) || Unicode13.DIGITS.contains(line[word]));
+        return !stop || (!goesOn && !isAbbreviation(line, from, mark));
+    }
+
+    private static boolean isAbbreviation(char[] line, int from, int mark) {
+        int start = mark;
+        while (start > from && mark - start <= SHORT_WORD && Unicode13.LETTERS.contains(line[start - 1])) {
+            start--;
+        }
+        int letters = mark - start;
+        return letters == 1 || (letters > 1 && letters <= SHORT_WORD && Unicode13.UPPERCASE.contains(line[start]));
+    }
+}

@@ -1,0 +1,53 @@
+package org.steelworks.text.chat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/**
+ * The chat format of Qwen that Steel-LLM uses, ChatML: each message is {@code <|im_start|>role\ncontent<|im_end|>\n}.
+ *
+ * @param system the system message of conversations that do not begin with one, or null where they get none
+ */
+public record ChatTemplate(String system) {
+    /** Begins a message. */
+    public static final String START = "<|im_start|>";
+    /** Ends a message. */
+    public static final String END = "<|im_end|>";
+    /** That of Steel-LLM. */
+    public static final ChatTemplate STEEL = new ChatTemplate("You are a helpful assistant.");
+
+    /** The conversation as text that ends behind its last message. */
+    public String render(List<ChatMessage> messages) {
+        return MarkedText.joined(pieces(messages)).toString();
+    }
+
+    /** The conversation as text that ends where the assistant begins to speak. */
+    public String prompt(List<ChatMessage> messages) {
+        return markedPrompt(messages).toString();
+    }
+
+    /** The same, which knows what came with the messages. */
+    public MarkedText markedPrompt(List<ChatMessage> messages) {
+        List<MarkedText> pieces = pieces(messages);
+        pieces.add(MarkedText.of(START + "assistant\n"));
+        return MarkedText.joined(pieces);
+    }
+
+    private List<MarkedText> pieces(List<ChatMessage> messages) {
+        List<MarkedText> pieces = new ArrayList<>();
+        if (system != null && !messages.isEmpty() && !messages.get(0).role().equals("system")) {
+            append(pieces, "system", system);
+        }
+        for (ChatMessage message : messages) {
+            append(pieces, message.role(), message.text());
+        }
+        return pieces;
+    }
+
+    private static void append(List<MarkedText> pieces, String role, String content) {
+        pieces.add(MarkedText.of(START));
+        pieces.add(MarkedText.ofMessage(role + '\n' + content));
+        pieces.add(MarkedText.of(END + '\n'));
+    }
+}

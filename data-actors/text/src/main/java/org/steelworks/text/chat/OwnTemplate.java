@@ -1,0 +1,120 @@
+package org.steelworks.text.chat;
+
+import java.time.LocalDateTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.steelworks.text.chat.template.JinjaTemplate;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+
+/**
+ * The chat template that a model brings, given what transformers gives it. Immutable, safe for any thread.
+ *
+ * @param tokens texts that it may use, by name, such as {@code bos_token}
+ */
+public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
+    /** Names that templates put into special tokens, such as {@code <|user|>}; any other is text like what is said. */
+    private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool", "developer");
+
+    /** For trials, which look at nothing that depends on it. */
+    static final LocalDateTime ANY_DAY = LocalDateTime.of(2000, 1, 1, 0, 0);
+
+    private static final ChatMessage USER = new ChatMessage("user", "One?");
+    private static final ChatMessage ASSISTANT = new ChatMessage("assistant", "Two.");
+
+    public OwnTemplate {
+        tokens = Map.copyOf(tokens);
+    }
+
+    /**
+     * Reads a template, and tries it, so that what it lacks shows before somebody talks to the model.
+     *
+     * @throws UnknownConstruct where it needs what is not known here
+     */
+    public static OwnTemplate of(String template, Map<String, String> tokens) {
+        OwnTemplate own = new OwnTemplate(JinjaTemplate.of(template), tokens);
+        for (List<ChatMessage> conversation : List.of(
+                List.of(USER), List.of(new ChatMessage("system", "Be brief."), USER), List.of(USER, ASSISTANT, USER))) {
+            try {
+                own.write(conversation, true, ANY_DAY);
+            } catch (RefusedConversation e) {
+                // a template may take no system messages, for example; who sends one is told then
+            }
+        }
+        return own;
+    }
+
+    /**
+     * A conversation in the model's format.
+     *
+     * @param isPrompt whether the assistant is to speak next
+     * @param now for templates that name the day
+     * @throws RefusedConversation where the template does not take it
+     */
+    public MarkedText write(List<ChatMessage> conversation, boolean isPrompt, LocalDateTime now) {
+        return write(conversation, MarkedText::ofMessage, null, isPrompt, now);
+    }
+
+    /**
+     * A conversation to learn from, in which what the assistant says is marked as answers. On any day it is the same.
+     *
+     * @throws RefusedConversation as the other
+     */
+    public MarkedText write(Talk talk, boolean isPrompt) {
+        Object tools = new TemplateValues(MarkedText::ofMessage).of(talk.tools());
+        return write(talk.messages(), MarkedText::ofAnswer, tools, isPrompt, ANY_DAY);
+    }
+
+    private MarkedText write(
+            List<ChatMessage> conversation,
+            Function<String, MarkedText> answers,
+            Object tools,
+            boolean isPrompt,
+            LocalDateTime now) {
+        List<Map<String, Object>> messages = new ArrayList<>();
+        for (ChatMessage message : conversation) {
+            Function<String, MarkedText> texts = message.role().equals("assistant") ? answers : MarkedText::ofMessage;
+            // in this order, for templates that write a message as it is
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("role", ROLES.contains(message.role()) ? message.role() : MarkedText.ofMessage(message.role()));
+            fields.put("content", texts.apply(message.content()));
+            if (!message.calls().isEmpty()) {
+                fields.put("tool_calls", new TemplateValues(texts).of(message.calls()));
+            }
+            messages.add(fields);
+        }
+        Map<String, Object> values = new HashMap<>(tokens);
+        values.put("messages", messages);
+        values.put("add_generation_prompt", isPrompt);
+        values.put("tools", tools);
+        values.put("documents", null);
+        return program.render(values, now);
+    }
+
+    /** What it writes where the assistant is to speak; empty where it does not take the question that is tried. */
+    public String beforeAnswer() {
+        try {
+            String asked = write(List.of(USER), false, ANY_DAY).toString();
+            String prompt = write(List.of(USER), true, ANY_DAY).toString();
+            return prompt.startsWith(asked) ? prompt.substring(asked.length()) : "";
+        } catch (RefusedConversation e) {
+            return "";
+        }
+    }
+
+    /** What it writes behind an answer; empty where it does not take the conversation that is tried. */
+    public String behindAnswer() {
+        try {
+            MarkedText written = write(List.of(USER, ASSISTANT), false, ANY_DAY);
+            return written.toString().substring(written.endOfMessages());
+        } catch (RefusedConversation e) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.text.chat;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/**
+ * Finds the special tokens that a conversation's text spells, and tells those of the template from those that a message
+ * spells, which are letters. Immutable, safe for any thread.
+ */
+public final class SpelledTokens {
+    /**
+     * A piece of a text.
+     *
+     * @param isLiteral whether what it spells like a token is letters
+     */
+    public record Piece(boolean isLiteral, String text) {}
+
+    private final Pattern any;
+
+    /** @param tokens as they are spelled */
+    public SpelledTokens(Collection<String> tokens) {
+        // the longest one counts where several begin
+        any = Pattern.compile(
+                tokens.isEmpty()
+                        ? "(?!)"
+                        : tokens.stream()
+                                .sorted(Comparator.comparing(String::length).reversed())
+                                .map(Pattern::quote)
+                                .collect(Collectors.joining("|", beginning(tokens) + "(?:", ")")));
+    }
+
+    /** Sees at once that nothing begins at a character, where there are thousands of tokens. */
+    private static String beginning(Collection<String> tokens) {
+        return tokens.stream()
+                .map(token -> String.format(Locale.ROOT, "\\x{%x}", token.codePointAt(0)))
+                .distinct()
+                .collect(Collectors.joining("", "(?=[", "])"));
+    }
+
+    /** Whether a text spells one. */
+    public boolean areIn(String text) {
+        return any.matcher(text).find();
+    }
+
+    /** The text in one piece, unless a message spells a token: then what stands between two of the template's is literal. */
+    public List<Piece> cut(MarkedText text) {
+        String all = text.toString();
+        List<Piece> pieces = new ArrayList<>();
+        Matcher token = any.matcher(all);
+        int done = 0;
+        int from = 0;
+        boolean isLiteral = false;
+        int at = 0;
+        while (token.find(at)) {
+            if (text.hasMessage(token.start(), token.end())) {
+                isLiteral = true;
+                at = token.start() + 1;
+                continue;
+            }
+            if (isLiteral) {
+                add(pieces, false, all.substring(done, from));
+                add(pieces, true, all.substring(from, token.start()));
+                done = token.start();
+                isLiteral = false;
+            }
+            at = token.end();
+            from = at;
+        }
+        add(pieces, false, all.substring(done, isLiteral ? from : all.length()));
+        add(pieces, true, isLiteral ? all.substring(from) : "");
+        return pieces;
+    }
+
+    private static void add(List<Piece> pieces, boolean isLiteral, String text) {
+        if (!text.isEmpty()) {
+            pieces.add(new Piece(isLiteral, text));
+        }
+    }
+
+    /** The token that a text begins with, white space aside; empty where it begins with none. */
+    public String first(String text) {
+        Matcher token = any.matcher(text);
+        return token.find() && text.substring(0, token.start()).isBlank() ? token.group() : "";
+    }
+}

@@ -1,0 +1,2 @@
+/** Conversations as text of the chat format. Pure. */
+package org.steelworks.text.chat;

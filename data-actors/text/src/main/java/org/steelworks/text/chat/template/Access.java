@@ -1,0 +1,88 @@
+package org.steelworks.text.chat.template;
+
+import java.util.List;
+import java.util.Map;
+import org.steelworks.text.chat.template.value.Arithmetic;
+import org.steelworks.text.chat.template.value.Callable;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Namespace;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.Undefined;
+import org.steelworks.text.chat.template.value.Values;
+
+/** {@code value.name} and {@code value[key]}: methods and elements. */
+final class Access {
+    private Access() {}
+
+    /** A method where there is one of this name, else an element. */
+    static Object field(Run run, Object value, String name) {
+        Callable method = method(value, name);
+        return method != null ? method : element(run, value, MarkedText.of(name));
+    }
+
+    /** An element where there is one, else a method of this name. */
+    static Object item(Run run, Object value, Object key) {
+        Object element = element(run, value, key);
+        Callable method =
+                element instanceof Undefined && key instanceof MarkedText ? method(value, key.toString()) : null;
+        return method != null ? method : element;
+    }
+
+    private static Callable method(Object value, String name) {
+        if (value instanceof MarkedText text) {
+            return TextMethods.named(text, name);
+        }
+        if (value instanceof Map<?, ?> map) {
+            return MapMethods.named(map, name);
+        }
+        return value instanceof List<?> list ? ListMethods.named(list, name) : null;
+    }
+
+    private static Object element(Run run, Object value, Object key) {
+        run.spend(1);
+        if (value instanceof Undefined missing) {
+            throw run.failure(missing.why());
+        }
+        if (value instanceof LoopPlace place) {
+            return place.field(String.valueOf(key));
+        }
+        if (value instanceof Namespace namespace) {
+            return element(run, namespace.fields(), key);
+        }
+        if (value instanceof Map<?, ?> map) {
+            Object hashed = key(run, key);
+            return map.containsKey(hashed) ? map.get(hashed) : missing(value, key);
+        }
+        if (key instanceof Long || key instanceof Boolean) {
+            if (value instanceof List<?> list) {
+                long at = place(key, list.size());
+                return at >= 0 ? list.get((int) at) : missing(value, key);
+            }
+            if (value instanceof MarkedText text) {
+                run.spend(text.length());
+                long at = place(key, text.size());
+                return at >= 0 ? text.cut(text.place((int) at), text.place((int) at + 1)) : missing(value, key);
+            }
+        }
+        return missing(value, key);
+    }
+
+    private static long place(Object key, int size) {
+        long at = Arithmetic.whole(key);
+        long place = at < 0 ? at + size : at;
+        return place < size ? place : -1;
+    }
+
+    private static Undefined missing(Object value, Object key) {
+        return new Undefined(Values.type(value) + " has no '"
+                + (key instanceof MarkedText || key instanceof Long ? key : "…") + "'");
+    }
+
+    /** What a map finds an element by. */
+    static Object key(Run run, Object key) {
+        if (key instanceof List<?> || key instanceof Map<?, ?>) {
+            throw run.failure("it looks for " + Values.type(key) + " among the keys of a map");
+        }
+        return key;
+    }
+}

@@ -1,0 +1,94 @@
+package org.steelworks.text.chat.template;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.text.chat.template.value.Arithmetic;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.Tuple;
+import org.steelworks.text.chat.template.value.Undefined;
+import org.steelworks.text.chat.template.value.Values;
+import org.steelworks.text.chat.template.value.Written;
+
+/** Whether two values are equal, one less than the other, or one within the other. */
+final class Comparison {
+    private Comparison() {}
+
+    static boolean holds(Run run, String sign, Object left, Object right) {
+        return switch (sign) {
+            case "==" -> equal(run, left, right, 0);
+            case "!=" -> !equal(run, left, right, 0);
+            case "in" -> within(run, left, right);
+            case "not in" -> !within(run, left, right);
+            case "<" -> order(run, left, right) < 0;
+            case "<=" -> order(run, left, right) <= 0;
+            case ">" -> order(run, left, right) > 0;
+            default -> order(run, left, right) >= 0;
+        };
+    }
+
+    static boolean equal(Run run, Object left, Object right) {
+        return equal(run, left, right, 0);
+    }
+
+    private static boolean equal(Run run, Object left, Object right, int depth) {
+        run.spend(1);
+        if (depth > Written.NESTING) {
+            throw run.failure("it compares more than " + Written.NESTING + " lists within one another");
+        }
+        if (isNumber(left) && isNumber(right)) {
+            return order(run, left, right) == 0;
+        }
+        if (left instanceof List<?> a && right instanceof List<?> b) {
+            boolean same = a.size() == b.size() && a instanceof Tuple == b instanceof Tuple;
+            for (int i = 0; same && i < a.size(); i++) {
+                same = equal(run, a.get(i), b.get(i), depth + 1);
+            }
+            return same;
+        }
+        if (left instanceof Map<?, ?> a && right instanceof Map<?, ?> b) {
+            return a.size() == b.size()
+                    && a.entrySet().stream()
+                            .allMatch(entry -> b.containsKey(entry.getKey())
+                                    && equal(run, entry.getValue(), b.get(entry.getKey()), depth + 1));
+        }
+        if (left == null || left instanceof Undefined) {
+            return left == null ? right == null : right instanceof Undefined;
+        }
+        return left.equals(right);
+    }
+
+    private static boolean isNumber(Object value) {
+        return value instanceof Number || value instanceof Boolean;
+    }
+
+    /** Negative where the left one is less. */
+    static int order(Run run, Object left, Object right) {
+        if (isNumber(left) && isNumber(right)) {
+            return left instanceof Double || right instanceof Double
+                    ? Double.compare(Arithmetic.decimal(left) + 0.0, Arithmetic.decimal(right) + 0.0)
+                    : Long.compare(Arithmetic.whole(left), Arithmetic.whole(right));
+        }
+        if (left instanceof MarkedText a && right instanceof MarkedText b) {
+            run.spend(Math.min(a.length(), b.length()));
+            int[] first = a.toString().codePoints().toArray();
+            return Arrays.compare(first, b.toString().codePoints().toArray());
+        }
+        if (left instanceof Undefined || right instanceof Undefined) {
+            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).why());
+        }
+        throw run.failure("it compares " + Values.type(left) + " with " + Values.type(right));
+    }
+
+    private static boolean within(Run run, Object part, Object whole) {
+        if (whole instanceof MarkedText text) {
+            run.spend(text.length());
+            return text.toString().contains(Values.text(run, part).toString());
+        }
+        if (whole instanceof Map<?, ?> map) {
+            return map.containsKey(Access.key(run, part));
+        }
+        return Values.list(run, whole).stream().anyMatch(element -> equal(run, element, part, 0));
+    }
+}

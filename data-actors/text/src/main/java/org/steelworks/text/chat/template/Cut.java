@@ -1,0 +1,94 @@
+package org.steelworks.text.chat.template;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.PythonSpace;
+
+/** Parts of texts, as Python's methods cut them. */
+final class Cut {
+    private Cut() {}
+
+    /** Without white space, or the characters named, at its ends. */
+    static MarkedText strip(MarkedText text, String characters, boolean left, boolean right) {
+        String all = text.toString();
+        int from = 0;
+        int to = all.length();
+        while (left && from < to && isOf(all.codePointAt(from), characters)) {
+            from = all.offsetByCodePoints(from, 1);
+        }
+        while (right && to > from && isOf(all.codePointBefore(to), characters)) {
+            to = all.offsetByCodePoints(to, -1);
+        }
+        return text.cut(from, to);
+    }
+
+    private static boolean isOf(int c, String characters) {
+        return characters == null ? PythonSpace.is(c) : characters.indexOf(c) >= 0;
+    }
+
+    /** The pieces between separators, at most so many cuts from the left. */
+    static List<Object> split(MarkedText text, String separator, int cuts) {
+        List<Object> pieces = new ArrayList<>();
+        String all = text.toString();
+        int from = 0;
+        for (int at = all.indexOf(separator); at >= 0 && pieces.size() < cuts; at = all.indexOf(separator, from)) {
+            pieces.add(text.cut(from, at));
+            from = at + separator.length();
+        }
+        pieces.add(text.cut(from, all.length()));
+        return pieces;
+    }
+
+    /** The same from the right. */
+    static List<Object> splitRight(MarkedText text, String separator, int cuts) {
+        List<Object> pieces = new ArrayList<>();
+        String all = text.toString();
+        int to = all.length();
+        for (int at = all.lastIndexOf(separator); at >= 0 && pieces.size() < cuts; ) {
+            pieces.add(0, text.cut(at + separator.length(), to));
+            to = at;
+            at = to < separator.length() ? -1 : all.lastIndexOf(separator, to - separator.length());
+        }
+        pieces.add(0, text.cut(0, to));
+        return pieces;
+    }
+
+    /** The words between white space. */
+    static List<Object> words(MarkedText text, int cuts) {
+        List<Object> words = new ArrayList<>();
+        String all = text.toString();
+        int from = PythonSpace.skip(all, 0);
+        while (from < all.length() && words.size() < cuts) {
+            int to = from;
+            while (to < all.length() && !PythonSpace.is(all.charAt(to))) {
+                to++;
+            }
+            words.add(text.cut(from, to));
+            from = PythonSpace.skip(all, to);
+        }
+        if (from < all.length()) {
+            words.add(text.cut(from, all.length()));
+        }
+        return words;
+    }
+
+    static List<MarkedText> lines(MarkedText text, boolean withEnds) {
+        List<MarkedText> lines = new ArrayList<>();
+        String all = text.toString();
+        int from = 0;
+        for (int at = 0; at < all.length(); at++) {
+            char c = all.charAt(at);
+            if ((c >= '\n' && c <= '\r') || (c >= 0x1C && c <= 0x1E) || c == 0x85 || c == 0x2028 || c == 0x2029) {
+                int next = at + (all.startsWith("\r\n", at) ? 2 : 1);
+                lines.add(text.cut(from, withEnds ? next : at));
+                from = next;
+                at = next - 1;
+            }
+        }
+        if (from < all.length()) {
+            lines.add(text.cut(from, all.length()));
+        }
+        return lines;
+    }
+}

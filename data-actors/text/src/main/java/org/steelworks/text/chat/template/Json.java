@@ -1,0 +1,144 @@
+package org.steelworks.text.chat.template;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.steelworks.text.chat.template.value.Arguments;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.TextBuilder;
+import org.steelworks.text.chat.template.value.Undefined;
+import org.steelworks.text.chat.template.value.Values;
+import org.steelworks.text.chat.template.value.Written;
+
+/** Values as JSON, with the white space of Python's {@code json.dumps}. */
+final class Json {
+    private final Run run;
+    private final TextBuilder out;
+    private final boolean isAscii;
+    private final boolean isSorted;
+    private final String indent;
+    private final MarkedText comma;
+    private final MarkedText colon;
+
+    private Json(Run run, Object isAscii, Object indent, Object separators, Object isSorted) {
+        this.run = run;
+        this.out = new TextBuilder(run);
+        this.isAscii = Values.isTrue(isAscii);
+        this.isSorted = Values.isTrue(isSorted);
+        boolean isOneLine = indent == null || indent instanceof Undefined;
+        this.indent = isOneLine
+                ? null
+                : indent instanceof MarkedText text
+                        ? text.toString()
+                        : " ".repeat(Math.max(0, Math.min(Written.NESTING, Values.count(run, indent))));
+        boolean areGiven = separators instanceof List<?> list && list.size() == 2;
+        this.comma = areGiven ? Values.text(run, ((List<?>) separators).get(0)) : MarkedText.of(isOneLine ? ", " : ",");
+        this.colon = areGiven ? Values.text(run, ((List<?>) separators).get(1)) : MarkedText.of(": ");
+    }
+
+    static MarkedText of(Run run, Object value, Arguments arguments) {
+        Object[] given = arguments.of(run, "tojson", "ensure_ascii", "indent", "separators", "sort_keys");
+        Json json = new Json(run, given[0], given[1], given[2], given[3]);
+        json.write(value, 0);
+        return json.out.build();
+    }
+
+    private void write(Object value, int depth) {
+        run.spend(1);
+        if (depth > Written.NESTING) {
+            throw run.failure("it writes JSON of more than " + Written.NESTING + " lists within one another");
+        }
+        if (value == null) {
+            out.add("null");
+        } else if (value instanceof MarkedText text) {
+            quoted(text);
+        } else if (value instanceof Boolean || value instanceof Long) {
+            out.add(value.toString());
+        } else if (value instanceof Double number) {
+            out.add(Written.number(number).replace("inf", "Infinity").replace("nan", "NaN"));
+        } else if (value instanceof Map<?, ?> map) {
+            map(map, depth);
+        } else if (value instanceof List<?> list) {
+            for (int i = 0; i < list.size(); i++) {
+                before(i, "[", depth);
+                write(list.get(i), depth + 1);
+            }
+            end(list.isEmpty(), "[", "]", depth);
+        } else {
+            throw run.failure(value instanceof Undefined missing ? missing.why() : "it writes a function as JSON");
+        }
+    }
+
+    private void map(Map<?, ?> map, int depth) {
+        List<Map.Entry<?, ?>> entries = new ArrayList<>(map.entrySet());
+        if (isSorted) {
+            entries.sort(Comparator.comparing(entry -> entry.getKey().toString()));
+        }
+        for (int i = 0; i < entries.size(); i++) {
+            before(i, "{", depth);
+            Object key = entries.get(i).getKey();
+            if (key instanceof MarkedText text) {
+                quoted(text);
+            } else {
+                out.add("\"");
+                write(key, depth + 1);
+                out.add("\"");
+            }
+            out.add(colon);
+            write(entries.get(i).getValue(), depth + 1);
+        }
+        end(map.isEmpty(), "{", "}", depth);
+    }
+
+    private void before(int index, String open, int depth) {
+        if (index == 0) {
+            out.add(open);
+        } else {
+            out.add(comma);
+        }
+        line(depth + 1);
+    }
+
+    private void end(boolean isEmpty, String open, String close, int depth) {
+        if (isEmpty) {
+            out.add(open);
+        } else {
+            line(depth);
+        }
+        out.add(close);
+    }
+
+    private void line(int depth) {
+        if (indent != null) {
+            out.add("\n" + indent.repeat(depth));
+        }
+    }
+
+    private void quoted(MarkedText text) {
+        out.add("\"");
+        String all = text.toString();
+        for (int at = 0; at < all.length(); at++) {
+            out.add(quoted(all.charAt(at)), text, at);
+        }
+        out.add("\"");
+    }
+
+    private String quoted(char c) {
+        return switch (c) {
+            case '"' -> "\\\"";
+            case '\\' -> "\\\\";
+            case '\n' -> "\\n";
+            case '\r' -> "\\r";
+            case '\t' -> "\\t";
+            case '\f' -> "\\f";
+            case '\b' -> "\\b";
+            default ->
+                c < ' ' || (isAscii && c > '~')
+                        ? String.format(Locale.ROOT, "\\u%04x", (int) c)
+                        : Character.toString(c);
+        };
+    }
+}

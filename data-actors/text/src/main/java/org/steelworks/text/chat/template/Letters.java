@@ -1,0 +1,62 @@
+package org.steelworks.text.chat.template;
+
+import java.util.Locale;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.TextBuilder;
+
+/** Small and capital letters. */
+final class Letters {
+    private Letters() {}
+
+    static MarkedText upper(Run run, MarkedText text) {
+        return whole(run, text, all -> all.toUpperCase(Locale.ROOT));
+    }
+
+    static MarkedText lower(Run run, MarkedText text) {
+        return whole(run, text, all -> all.toLowerCase(Locale.ROOT));
+    }
+
+    /** As a whole, since the form of a letter may depend on its neighbours; one by one where the length changes. */
+    private static MarkedText whole(Run run, MarkedText text, UnaryOperator<String> change) {
+        run.spend(text.length());
+        String changed = change.apply(text.toString());
+        return changed.length() == text.length()
+                ? new MarkedText(changed, text.marks())
+                : each(run, text, c -> change.apply(Character.toString(c)));
+    }
+
+    private static MarkedText each(Run run, MarkedText text, IntFunction<String> change) {
+        TextBuilder out = new TextBuilder(run);
+        String all = text.toString();
+        for (int at = 0; at < all.length(); ) {
+            int c = all.codePointAt(at);
+            out.add(change.apply(c), text, at);
+            at += Character.charCount(c);
+        }
+        return out.build();
+    }
+
+    static MarkedText capitalized(Run run, MarkedText text) {
+        if (text.length() == 0) {
+            return text;
+        }
+        int second = text.place(1);
+        return new TextBuilder(run)
+                .add(each(run, text.cut(0, second), c -> Character.toString(Character.toTitleCase(c))))
+                .add(lower(run, text.cut(second, text.length())))
+                .build();
+    }
+
+    /** Each letter behind no letter is a capital. */
+    static MarkedText title(Run run, MarkedText text) {
+        boolean[] within = {false};
+        return each(run, text, c -> {
+            int changed = within[0] ? Character.toLowerCase(c) : Character.toTitleCase(c);
+            within[0] = Character.isUpperCase(c) || Character.isLowerCase(c) || Character.isTitleCase(c);
+            return Character.toString(changed);
+        });
+    }
+}

@@ -1,0 +1,43 @@
+package org.steelworks.text.chat.template;
+
+import java.util.List;
+import java.util.Set;
+import org.steelworks.text.chat.template.value.Callable;
+
+/** The methods of lists, but for those that change them, which transformers forbids. */
+final class ListMethods {
+    private static final Set<String> CHANGES =
+            Set.of("append", "clear", "extend", "insert", "pop", "remove", "reverse", "sort");
+
+    private ListMethods() {}
+
+    /** Null where lists have no such method. */
+    static Callable named(List<?> list, String name) {
+        if (CHANGES.contains(name)) {
+            return (run, given) -> {
+                throw run.failure("it changes a list with ." + name + "(), which templates may not");
+            };
+        }
+        return switch (name) {
+            case "copy" -> (run, given) -> list;
+            case "count" ->
+                (run, given) -> {
+                    Object value = given.of(run, "count", "value")[0];
+                    return list.stream()
+                            .filter(element -> Comparison.equal(run, element, value))
+                            .count();
+                };
+            case "index" ->
+                (run, given) -> {
+                    Object value = given.of(run, "index", "value")[0];
+                    for (int i = 0; i < list.size(); i++) {
+                        if (Comparison.equal(run, list.get(i), value)) {
+                            return (long) i;
+                        }
+                    }
+                    throw run.failure("it asks for the place of what is not in a list");
+                };
+            default -> null;
+        };
+    }
+}

@@ -1,0 +1,58 @@
+package org.steelworks.text.chat.template;
+
+import java.util.List;
+import org.steelworks.text.chat.template.value.Arguments;
+import org.steelworks.text.chat.template.value.Callable;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.Undefined;
+
+/** What the body of a {@code for} finds as {@code loop}. */
+final class LoopPlace {
+    private final List<?> list;
+    /** What {@code loop.changed()} was given last, for all rounds. */
+    private final Object[] known;
+
+    private final int index;
+
+    LoopPlace(List<?> list, int index, Object[] known) {
+        this.list = list;
+        this.index = index;
+        this.known = known;
+    }
+
+    /** A field by its name. */
+    Object field(String name) {
+        int size = list.size();
+        return switch (name) {
+            case "index0" -> (long) index;
+            case "index" -> index + 1L;
+            case "revindex0" -> size - index - 1L;
+            case "revindex" -> (long) size - index;
+            case "first" -> index == 0;
+            case "last" -> index == size - 1;
+            case "length" -> (long) size;
+            case "depth0" -> 0L;
+            case "depth" -> 1L;
+            case "previtem" ->
+                index > 0 ? list.get(index - 1) : new Undefined("the first round of a loop has no previous one");
+            case "nextitem" ->
+                index < size - 1 ? list.get(index + 1) : new Undefined("the last round of a loop has no next one");
+            case "cycle" -> (Callable) this::cycle;
+            case "changed" -> (Callable) this::changed;
+            default -> new Undefined("a loop has no '" + name + "'");
+        };
+    }
+
+    private Object cycle(Run run, Arguments given) {
+        if (given.placed().isEmpty()) {
+            throw run.failure("its loop.cycle() is given nothing");
+        }
+        return given.placed().get(index % given.placed().size());
+    }
+
+    private Object changed(Run run, Arguments given) {
+        boolean same = known[0] != null && Comparison.equal(run, known[0], given.placed());
+        known[0] = given.placed();
+        return !same;
+    }
+}

@@ -1,0 +1,50 @@
+package org.steelworks.text.chat.template;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.text.chat.template.value.Callable;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.Tuple;
+import org.steelworks.text.chat.template.value.Values;
+
+/** The methods of maps, but for those that change them, which transformers forbids. */
+final class MapMethods {
+    private static final Set<String> CHANGES = Set.of("clear", "pop", "popitem", "setdefault", "update");
+
+    private MapMethods() {}
+
+    /** Null where maps have no such method. */
+    static Callable named(Map<?, ?> map, String name) {
+        if (CHANGES.contains(name)) {
+            return (run, given) -> {
+                throw run.failure("it changes a map with ." + name + "(), which templates may not");
+            };
+        }
+        return switch (name) {
+            case "items" -> (run, given) -> items(run, map);
+            case "keys" -> (run, given) -> Values.list(run, map);
+            case "values" ->
+                (run, given) -> {
+                    run.spend(map.size());
+                    return new ArrayList<Object>(map.values());
+                };
+            case "copy" -> (run, given) -> map;
+            case "get" ->
+                (run, given) -> {
+                    Object[] values = given.of(run, "get", "key", "default");
+                    Object key = Access.key(run, values[0]);
+                    return map.containsKey(key) ? map.get(key) : given.placed().size() > 1 ? values[1] : null;
+                };
+            default -> null;
+        };
+    }
+
+    static List<Object> items(Run run, Map<?, ?> map) {
+        run.spend(map.size());
+        List<Object> items = new ArrayList<>();
+        map.forEach((key, value) -> items.add(Tuple.of(key, value)));
+        return items;
+    }
+}

@@ -1,0 +1,102 @@
+package org.steelworks.text.chat.template;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.chat.template.value.Arguments;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Run;
+import org.steelworks.text.chat.template.value.Tuple;
+import org.steelworks.text.chat.template.value.Undefined;
+import org.steelworks.text.chat.template.value.Values;
+
+/** Filters that go through a list with another filter, a test, or the name of a field. */
+final class Selection {
+    private Selection() {}
+
+    static Object map(Run run, Object value, Arguments given) {
+        List<Object> results = new ArrayList<>();
+        Object attribute = given.named().get("attribute");
+        if (attribute != null) {
+            Object otherwise = given.named().get("default");
+            for (Object element : Values.list(run, value)) {
+                Object field = attribute(run, element, attribute);
+                results.add(field instanceof Undefined && otherwise != null ? otherwise : field);
+            }
+            return results;
+        }
+        if (given.placed().isEmpty()) {
+            throw run.failure("its filter map is given neither a filter nor an attribute");
+        }
+        String name = Values.text(run, given.placed().get(0)).toString();
+        Filter filter = Filter.named(name);
+        if (filter == null) {
+            throw run.unknown("the filter '" + name + "'");
+        }
+        for (Object element : Values.list(run, value)) {
+            results.add(filter.of(run, element, given.from(1)));
+        }
+        return results;
+    }
+
+    static Object select(Run run, Object value, Arguments given, boolean byAttribute, boolean wanted) {
+        int at = byAttribute ? 1 : 0;
+        if (given.placed().size() < at) {
+            throw run.failure("it selects by a field without a name");
+        }
+        Check check = (r, element, none) -> Values.isTrue(element);
+        if (given.placed().size() > at) {
+            String name = Values.text(run, given.placed().get(at)).toString();
+            check = Check.named(name);
+            if (check == null) {
+                throw run.unknown("the test '" + name + "'");
+            }
+            at++;
+        }
+        List<Object> chosen = new ArrayList<>();
+        for (Object element : Values.list(run, value)) {
+            Object asked = byAttribute ? attribute(run, element, given.placed().get(0)) : element;
+            if (check.of(run, asked, given.from(at)) == wanted) {
+                chosen.add(element);
+            }
+        }
+        return chosen;
+    }
+
+    /** A field, or with dots one within another; the element itself where no field is named. */
+    static Object attribute(Run run, Object element, Object name) {
+        if (name instanceof Undefined || name == null) {
+            return element;
+        }
+        if (name instanceof Long) {
+            return Access.item(run, element, name);
+        }
+        Object value = element;
+        for (String part : Values.text(run, name).toString().split("\\.", -1)) {
+            value = Access.item(
+                    run, value, part.matches("\\d{1,9}") ? (Object) Long.valueOf(part) : MarkedText.of(part));
+        }
+        return value;
+    }
+
+    /** What an element is sorted by. */
+    static Object key(Run run, Object element, Object attribute, boolean isExact) {
+        Object key = attribute(run, element, attribute);
+        if (key instanceof Tuple pair) {
+            key = pair.get(0);
+        }
+        return key instanceof MarkedText text && !isExact ? Letters.lower(run, text) : key;
+    }
+
+    static Object unique(Run run, List<?> list) {
+        List<Object> different = new ArrayList<>();
+        List<Object> keys = new ArrayList<>();
+        for (Object element : list) {
+            Object key = key(run, element, null, false);
+            if (keys.stream().noneMatch(known -> Comparison.equal(run, known, key))) {
+                keys.add(key);
+                different.add(element);
+            }
+        }
+        return different;
+    }
+}

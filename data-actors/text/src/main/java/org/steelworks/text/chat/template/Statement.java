@@ -1,0 +1,28 @@
+package org.steelworks.text.chat.template;
+
+import java.util.List;
+import org.steelworks.text.chat.template.value.TextBuilder;
+
+/** A part of a template that writes. */
+interface Statement {
+    /** How a loop around it goes on. */
+    enum Then {
+        ON,
+        NEXT_ROUND,
+        BEHIND_LOOP
+    }
+
+    Then write(Scope scope, TextBuilder out);
+
+    static Statement all(List<Statement> parts) {
+        return (scope, out) -> {
+            for (Statement part : parts) {
+                Then then = part.write(scope, out);
+                if (then != Then.ON) {
+                    return then;
+                }
+            }
+            return Then.ON;
+        };
+    }
+}

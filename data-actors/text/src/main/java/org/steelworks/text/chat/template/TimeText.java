@@ -1,0 +1,57 @@
+package org.steelworks.text.chat.template;
+
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.Run;
+
+/** Date and time in the forms that Python's {@code strftime} knows. */
+final class TimeText {
+    private TimeText() {}
+
+    static MarkedText of(Run run, String format) {
+        StringBuilder text = new StringBuilder();
+        for (int at = 0; at < format.length(); at++) {
+            char c = format.charAt(at);
+            if (c != '%' || at + 1 == format.length()) {
+                text.append(c);
+                continue;
+            }
+            boolean isShort = format.charAt(at + 1) == '-' && at + 2 < format.length();
+            at += isShort ? 2 : 1;
+            text.append(part(run, format.charAt(at), isShort));
+        }
+        return MarkedText.of(text.toString());
+    }
+
+    private static String part(Run run, char code, boolean isShort) {
+        String pattern =
+                switch (code) {
+                    case 'a' -> "EEE";
+                    case 'A' -> "EEEE";
+                    case 'b', 'h' -> "MMM";
+                    case 'B' -> "MMMM";
+                    case 'd' -> "dd";
+                    case 'm' -> "MM";
+                    case 'y' -> "yy";
+                    case 'Y' -> "yyyy";
+                    case 'H' -> "HH";
+                    case 'I' -> "hh";
+                    case 'M' -> "mm";
+                    case 'S' -> "ss";
+                    case 'f' -> "SSSSSS";
+                    case 'j' -> "DDD";
+                    case 'p' -> "a";
+                    case 'F' -> "yyyy-MM-dd";
+                    case 'T' -> "HH:mm:ss";
+                    case 'R' -> "HH:mm";
+                    case 'D' -> "MM/dd/yy";
+                    case '%' -> "'%'";
+                    case 'n' -> "'\n'";
+                    case 't' -> "'\t'";
+                    default -> throw run.unknown("the form %" + code + " of a date");
+                };
+        String text = DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(run.now());
+        return isShort ? text.replaceFirst("^0+(?=.)", "") : text;
+    }
+}

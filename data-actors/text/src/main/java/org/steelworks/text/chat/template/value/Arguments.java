@@ -1,0 +1,39 @@
+package org.steelworks.text.chat.template.value;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** What a call is given, by place and by name. */
+public record Arguments(List<Object> placed, Map<String, Object> named) {
+    public static final Arguments NONE = new Arguments(List.of(), Map.of());
+
+    /** The values for a function's parameters, {@link Undefined#ARGUMENT} for those that are not given. */
+    public Object[] of(Run run, String function, String... parameters) {
+        Object[] values = new Object[parameters.length];
+        Arrays.fill(values, Undefined.ARGUMENT);
+        if (placed.size() > parameters.length) {
+            throw run.failure(function + " is given " + placed.size() + " values and takes " + parameters.length);
+        }
+        Set<String> others = new HashSet<>(named.keySet());
+        for (int i = 0; i < parameters.length; i++) {
+            if (i < placed.size()) {
+                values[i] = placed.get(i);
+            } else if (others.remove(parameters[i])) {
+                values[i] = named.get(parameters[i]);
+            }
+        }
+        if (!others.isEmpty()) {
+            throw run.failure(function + " is given " + others + ", which it does not take");
+        }
+        return values;
+    }
+
+    /** Without the first ones, which say what is to be done with the others. */
+    public Arguments from(int first) {
+        return new Arguments(new ArrayList<>(placed.subList(first, placed.size())), named);
+    }
+}

@@ -1,0 +1,109 @@
+package org.steelworks.text.chat.template.value;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sums, products and the like, of numbers, texts and lists. */
+public final class Arithmetic {
+    private Arithmetic() {}
+
+    public static Object of(Run run, String sign, Object left, Object right) {
+        if (left instanceof Undefined || right instanceof Undefined) {
+            throw run.failure(((Undefined) (left instanceof Undefined ? left : right)).why());
+        }
+        if (isNumber(left) && isNumber(right)) {
+            return numbers(run, sign, left, right);
+        }
+        if (sign.equals("+") && left instanceof MarkedText a && right instanceof MarkedText b) {
+            return new TextBuilder(run).add(a).add(b).build();
+        }
+        if (sign.equals("+") && left instanceof List<?> a && right instanceof List<?> b) {
+            run.spend(a.size() + (long) b.size());
+            List<Object> both = new ArrayList<>(a);
+            both.addAll(b);
+            return both;
+        }
+        if (sign.equals("*") && isWhole(right)) {
+            return repeated(run, left, whole(right));
+        }
+        if (sign.equals("*") && isWhole(left)) {
+            return repeated(run, right, whole(left));
+        }
+        if (sign.equals("%") && left instanceof MarkedText) {
+            throw run.unknown("a text with % behind it");
+        }
+        throw run.failure("it computes " + Values.type(left) + " " + sign + " " + Values.type(right));
+    }
+
+    private static Object repeated(Run run, Object value, long times) {
+        if (value instanceof MarkedText text) {
+            TextBuilder out = new TextBuilder(run);
+            for (long i = 0; i < times; i++) {
+                run.spend(1);
+                out.add(text);
+            }
+            return out.build();
+        }
+        if (!(value instanceof List<?> list)) {
+            throw run.failure("it multiplies " + Values.type(value));
+        }
+        List<Object> all = new ArrayList<>();
+        for (long i = 0; i < times; i++) {
+            run.spend(1 + list.size());
+            all.addAll(list);
+        }
+        return all;
+    }
+
+    private static Object numbers(Run run, String sign, Object left, Object right) {
+        try {
+            if (sign.equals("/") || !isWhole(left) || !isWhole(right)) {
+                return decimals(run, sign, decimal(left), decimal(right));
+            }
+            long a = whole(left);
+            long b = whole(right);
+            return switch (sign) {
+                case "+" -> Math.addExact(a, b);
+                case "-" -> Math.subtractExact(a, b);
+                case "*" -> Math.multiplyExact(a, b);
+                case "//" -> Math.floorDiv(a, b);
+                case "%" -> Math.floorMod(a, b);
+                default -> throw run.unknown("a power");
+            };
+        } catch (ArithmeticException e) {
+            throw run.failure(
+                    "it computes " + left + " " + sign + " " + right + ", which has no result or a very large one");
+        }
+    }
+
+    private static double decimals(Run run, String sign, double a, double b) {
+        if (b == 0 && "//%".contains(sign)) {
+            throw new ArithmeticException();
+        }
+        return switch (sign) {
+            case "+" -> a + b;
+            case "-" -> a - b;
+            case "*" -> a * b;
+            case "/" -> a / b;
+            case "//" -> Math.floor(a / b);
+            case "%" -> a - b * Math.floor(a / b);
+            default -> throw run.unknown("a power");
+        };
+    }
+
+    private static boolean isNumber(Object value) {
+        return value instanceof Number || value instanceof Boolean;
+    }
+
+    private static boolean isWhole(Object value) {
+        return value instanceof Long || value instanceof Boolean;
+    }
+
+    public static long whole(Object value) {
+        return value instanceof Boolean truth ? truth ? 1 : 0 : (Long) value;
+    }
+
+    public static double decimal(Object value) {
+        return value instanceof Double number ? number : whole(value);
+    }
+}

@@ -1,0 +1,6 @@
+package org.steelworks.text.chat.template.value;
+
+/** A function, method or macro. */
+public interface Callable {
+    Object call(Run run, Arguments arguments);
+}

@@ -1,0 +1,135 @@
+package org.steelworks.text.chat.template.value;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What templates compute with: {@link MarkedText}, {@link Long}, {@link Double}, {@link Boolean}, lists, maps, null,
+ * {@link Callable}, {@link Namespace} and {@link Undefined}. As in Python.
+ */
+public final class Values {
+    private Values() {}
+
+    public static boolean isTrue(Object value) {
+        if (value instanceof Boolean truth) {
+            return truth;
+        }
+        if (value instanceof MarkedText text) {
+            return text.length() > 0;
+        }
+        if (value instanceof Number number) {
+            return number.doubleValue() != 0;
+        }
+        if (value instanceof Collection<?> list) {
+            return !list.isEmpty();
+        }
+        if (value instanceof Map<?, ?> map) {
+            return !map.isEmpty();
+        }
+        return value != null && !(value instanceof Undefined);
+    }
+
+    /** What a loop over a value goes through; null where it cannot be gone through. */
+    static List<?> elements(Run run, Object value) {
+        if (value instanceof List<?> list) {
+            return list;
+        }
+        if (value instanceof Map<?, ?> map) {
+            return new ArrayList<>(map.keySet());
+        }
+        if (value instanceof Undefined) {
+            return List.of();
+        }
+        if (value instanceof MarkedText text) {
+            run.spend(text.length());
+            return new Characters(text);
+        }
+        return null;
+    }
+
+    public static List<?> list(Run run, Object value) {
+        List<?> elements = elements(run, value);
+        if (elements == null) {
+            throw run.failure("it takes " + type(value) + " for a list");
+        }
+        run.spend(elements.size());
+        return elements;
+    }
+
+    public static MarkedText text(Run run, Object value) {
+        if (value instanceof MarkedText text) {
+            return text;
+        }
+        throw wrong(run, value, "a text");
+    }
+
+    /** A whole number that counts something. */
+    public static int count(Run run, Object value) {
+        if (value instanceof Boolean truth) {
+            return truth ? 1 : 0;
+        }
+        if (value instanceof Long number) {
+            return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, number));
+        }
+        throw wrong(run, value, "a whole number");
+    }
+
+    private static RefusedConversation wrong(Run run, Object value, String awaited) {
+        return run.failure(
+                value instanceof Undefined missing
+                        ? missing.why()
+                        : type(value) + " stands where " + awaited + " is needed");
+    }
+
+    /** The kind of a value, for messages. */
+    public static String type(Object value) {
+        if (value == null) {
+            return "None";
+        }
+        if (value instanceof MarkedText) {
+            return "a text";
+        }
+        if (value instanceof Number || value instanceof Boolean) {
+            return "a number";
+        }
+        if (value instanceof List<?>) {
+            return "a list";
+        }
+        return value instanceof Map<?, ?> ? "a map" : value instanceof Undefined ? "nothing" : "a function";
+    }
+
+    /** Values of Java as those of templates. */
+    public static Object of(Object given) {
+        if (given instanceof String text) {
+            return MarkedText.of(text);
+        }
+        if (given instanceof Integer number) {
+            return number.longValue();
+        }
+        if (given instanceof List<?> list) {
+            List<Object> values = new ArrayList<>();
+            list.forEach(value -> values.add(of(value)));
+            return values;
+        }
+        if (given instanceof Map<?, ?> map) {
+            Map<Object, Object> values = new LinkedHashMap<>();
+            map.forEach((key, value) -> values.put(of(key), of(value)));
+            return values;
+        }
+        return given;
+    }
+
+    /** Characters of all texts in a value. */
+    public static long characters(Object value) {
+        if (value instanceof List<?> list) {
+            return list.stream().mapToLong(Values::characters).sum();
+        }
+        if (value instanceof Map<?, ?> map) {
+            return characters(new ArrayList<>(map.values()));
+        }
+        return value instanceof MarkedText text ? text.length() : 0;
+    }
+}

@@ -1,0 +1,348 @@
+package org.steelworks.text.html;
+
+import org.steelworks.text.html.TokenSink.Content;
+
+/** The rules outside the body: before it, in the head, behind it, and in framesets. Each method is one insertion mode. */
+final class DocumentRules {
+    private final Tree tree;
+    private final TreeBuilder rules;
+
+    DocumentRules(Tree tree, TreeBuilder rules) {
+        this.tree = tree;
+        this.rules = rules;
+    }
+
+    boolean initial(HtmlToken token) {
+        switch (token.name()) {
+            case HtmlToken.COMMENT -> {
+                return false;
+            }
+            case HtmlToken.DOCTYPE -> {
+                tree.mode = Mode.BEFORE_HTML;
+                return false;
+            }
+            case HtmlToken.TEXT -> {
+                if (token.isBlank()) {
+                    return false;
+                }
+                token.text().splitLeadingSpace();
+            }
+            default -> {}
+        }
+        tree.mode = Mode.BEFORE_HTML;
+        return true;
+    }
+
+    boolean beforeHtml(HtmlToken token) {
+        if (token.isClosing() ? !opensDocument(token) : isIgnoredBeforeHead(token)) {
+            return false;
+        }
+        if (token.name().equals("html") && !token.isClosing()) {
+            tree.insert(token);
+            tree.mode = Mode.BEFORE_HEAD;
+            return false;
+        }
+        tree.insert("html");
+        tree.mode = Mode.BEFORE_HEAD;
+        return true;
+    }
+
+    boolean beforeHead(HtmlToken token) {
+        if (token.isClosing() ? !opensDocument(token) : isIgnoredBeforeHead(token)) {
+            return false;
+        }
+        if (token.name().equals("html") && !token.isClosing()) {
+            return rules.inBody(token);
+        }
+        boolean isHead = token.name().equals("head") && !token.isClosing();
+        tree.head = isHead ? tree.insert(token) : tree.insert("head");
+        tree.mode = Mode.IN_HEAD;
+        return !isHead;
+    }
+
+    private static boolean opensDocument(HtmlToken endTag) {
+        return switch (endTag.name()) {
+            case "br", "html", "head", "body" -> true;
+            default -> false;
+        };
+    }
+
+    /** Leading white space goes, too. */
+    private static boolean isIgnoredBeforeHead(HtmlToken token) {
+        if (token.isText() && !token.isBlank()) {
+            token.text().splitLeadingSpace();
+            return false;
+        }
+        return switch (token.name()) {
+            case HtmlToken.TEXT, HtmlToken.COMMENT, HtmlToken.DOCTYPE -> true;
+            default -> false;
+        };
+    }
+
+    boolean inHead(HtmlToken token) {
+        return token.isClosing() ? inHeadEnd(token) : inHeadStart(token);
+    }
+
+    private boolean inHeadEnd(HtmlToken token) {
+        switch (token.name()) {
+            case "head", "br", "html", "body" -> {
+                tree.open.pop();
+                tree.mode = Mode.AFTER_HEAD;
+                return !token.name().equals("head");
+            }
+            case "template" -> {
+                if (tree.open.last("template") != null) {
+                    tree.closeImpliedInTemplate();
+                    tree.open.popThrough("template");
+                    tree.formatting.clearToMark();
+                    tree.templateModes.poll();
+                    tree.resetMode();
+                }
+                return false;
+            }
+            default -> {
+                return false;
+            }
+        }
+    }
+
+    private boolean inHeadStart(HtmlToken token) {
+        switch (token.name()) {
+            case HtmlToken.TEXT -> {
+                if (insertSpace(token)) {
+                    return false;
+                }
+                return leaveHead();
+            }
+            case HtmlToken.COMMENT -> tree.insertComment();
+            case HtmlToken.DOCTYPE, "head" -> {}
+            case "html" -> {
+                return rules.inBody(token);
+            }
+            case "base", "basefont", "bgsound", "link", "meta" -> tree.insertAndPop(token);
+            case "title" -> tree.insertTextElement(token, Content.ESCAPABLE);
+            case "noscript" -> {
+                tree.insert(token);
+                tree.mode = Mode.IN_HEAD_NOSCRIPT;
+            }
+            case "style", "noframes" -> tree.insertTextElement(token, Content.RAW);
+            case "script" -> tree.insertTextElement(token, Content.SCRIPT);
+            case "template" -> {
+                tree.insert(token);
+                tree.formatting.mark();
+                tree.framesetAllowed = false;
+                tree.mode = Mode.IN_TEMPLATE;
+                tree.templateModes.push(Mode.IN_TEMPLATE);
+            }
+            default -> {
+                return leaveHead();
+            }
+        }
+        return false;
+    }
+
+    /** Inserts the white space that a text begins with; whether that is all. */
+    private boolean insertSpace(HtmlToken token) {
+        if (token.isBlank()) {
+            tree.insertText(token.text());
+            return true;
+        }
+        TokenText space = token.text().splitLeadingSpace();
+        if (space != null) {
+            tree.insertText(space);
+        }
+        return false;
+    }
+
+    private boolean leaveHead() {
+        tree.open.pop();
+        tree.mode = Mode.AFTER_HEAD;
+        return true;
+    }
+
+    boolean inHeadNoscript(HtmlToken token) {
+        boolean closesHere = token.name().equals("noscript") || token.name().equals("br");
+        if (token.isClosing()) {
+            if (!closesHere) {
+                return false;
+            }
+            tree.open.pop();
+            tree.mode = Mode.IN_HEAD;
+            return token.name().equals("br");
+        }
+        switch (token.name()) {
+            case HtmlToken.DOCTYPE, "head", "noscript" -> {
+                return false;
+            }
+            case "html" -> {
+                return rules.inBody(token);
+            }
+            case "basefont", "bgsound", "link", "meta", "noframes", "style", HtmlToken.COMMENT -> {
+                return inHead(token);
+            }
+            case HtmlToken.TEXT -> {
+                if (token.isBlank()) {
+                    return inHead(token);
+                }
+            }
+            default -> {}
+        }
+        tree.open.pop();
+        tree.mode = Mode.IN_HEAD;
+        return true;
+    }
+
+    boolean afterHead(HtmlToken token) {
+        if (token.isClosing()) {
+            switch (token.name()) {
+                case "br", "html", "body" -> {
+                    return openBody();
+                }
+                case "template" -> {
+                    return inHead(token);
+                }
+                default -> {
+                    return false;
+                }
+            }
+        }
+        switch (token.name()) {
+            case HtmlToken.TEXT -> {
+                return !insertSpace(token) && openBody();
+            }
+            case HtmlToken.COMMENT -> tree.insertComment();
+            case HtmlToken.DOCTYPE, "head" -> {}
+            case "html" -> {
+                return rules.inBody(token);
+            }
+            case "body" -> {
+                tree.insertBody(token);
+                tree.framesetAllowed = false;
+                tree.mode = Mode.IN_BODY;
+            }
+            case "frameset" -> {
+                tree.insert(token);
+                tree.mode = Mode.IN_FRAMESET;
+            }
+            case "base", "basefont", "bgsound", "link", "meta", "noframes", "script", "style", "template", "title" -> {
+                boolean reopens = tree.head.index == Element.CLOSED;
+                if (reopens) {
+                    tree.open.push(tree.head);
+                }
+                inHead(token);
+                if (reopens) {
+                    tree.open.remove(tree.head);
+                }
+            }
+            default -> {
+                return openBody();
+            }
+        }
+        return false;
+    }
+
+    private boolean openBody() {
+        tree.insertBody(null);
+        tree.mode = Mode.IN_BODY;
+        return true;
+    }
+
+    /** Inside an element whose content is text. */
+    boolean text(HtmlToken token) {
+        if (token.isClosing() || token.name().equals(HtmlToken.END)) {
+            tree.open.pop();
+            tree.mode = tree.originalMode;
+            return !token.isClosing();
+        }
+        if (token.isText()) {
+            tree.insertText(token.text());
+        }
+        return false;
+    }
+
+    boolean afterBody(HtmlToken token) {
+        if (token.isClosing() && token.name().equals("html")) {
+            tree.mode = Mode.AFTER_AFTER_BODY;
+            return false;
+        }
+        return behindBody(token);
+    }
+
+    boolean afterAfterBody(HtmlToken token) {
+        return behindBody(token);
+    }
+
+    private boolean behindBody(HtmlToken token) {
+        if (!token.isClosing()) {
+            switch (token.name()) {
+                case HtmlToken.COMMENT, HtmlToken.DOCTYPE, HtmlToken.END -> {
+                    return false;
+                }
+                case "html" -> {
+                    return rules.inBody(token);
+                }
+                case HtmlToken.TEXT -> {
+                    if (token.isBlank()) {
+                        return rules.inBody(token);
+                    }
+                }
+                default -> {}
+            }
+        }
+        tree.mode = Mode.IN_BODY;
+        return true;
+    }
+
+    boolean inFrameset(HtmlToken token) {
+        if (token.isClosing()) {
+            if (token.name().equals("frameset")) {
+                tree.open.pop();
+                if (!tree.currentIs("frameset")) {
+                    tree.mode = Mode.AFTER_FRAMESET;
+                }
+            }
+            return false;
+        }
+        switch (token.name()) {
+            case "html" -> {
+                return rules.inBody(token);
+            }
+            case "frameset" -> tree.insert(token);
+            case "frame" -> tree.insertAndPop(token);
+            case "noframes" -> {
+                return inHead(token);
+            }
+            default -> {}
+        }
+        return false;
+    }
+
+    boolean afterFrameset(HtmlToken token) {
+        if (token.isClosing()) {
+            if (token.name().equals("html")) {
+                tree.mode = Mode.AFTER_AFTER_FRAMESET;
+            }
+            return false;
+        }
+        return behindFrameset(token);
+    }
+
+    boolean afterAfterFrameset(HtmlToken token) {
+        if (token.isClosing()) {
+            return false;
+        }
+        if (token.isText()) {
+            TokenText space = token.isBlank() ? token.text() : token.text().splitLeadingSpace();
+            return space != null && rules.inBody(HtmlToken.text(space, false, true, false));
+        }
+        return behindFrameset(token);
+    }
+
+    private boolean behindFrameset(HtmlToken token) {
+        return switch (token.name()) {
+            case "html" -> rules.inBody(token);
+            case "noframes" -> inHead(token);
+            default -> false;
+        };
+    }
+}

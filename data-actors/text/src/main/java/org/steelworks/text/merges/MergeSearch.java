@@ -1,0 +1,205 @@
+package org.steelworks.text.merges;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import org.agrona.collections.IntArrayList;
+import org.agrona.collections.Long2LongHashMap;
+import org.agrona.collections.Long2ObjectHashMap;
+import org.steelworks.text.bpe.ByteAlphabet;
+import org.steelworks.text.bpe.MergeList;
+
+/**
+ * Byte-pair encoding's search: joins the pair that is met most often, again and again. Gives the merges that Hugging Face's
+ * trainer gives for the same words, also where two ways lead to one token, which that trainer counts in a way of its own: a
+ * pair that such a token makes anew is merged once for each time it was queued, and keeps its last place.
+ */
+public final class MergeSearch {
+    private static final int BYTES = 256;
+    private static final int PROGRESS_EVERY = 64;
+    private static final int FEW_WORDS = 4;
+    /** Of a pair that no word has had. */
+    private static final long NEVER = Long.MIN_VALUE;
+
+    /** The ids of all words, one word behind the other, each with room for what it was at first. */
+    private final int[] symbols;
+
+    private final int[] starts;
+    private final int[] lengths;
+    private final long[] counts;
+
+    private final Long2LongHashMap pairCounts = new Long2LongHashMap(NEVER);
+    private final PairQueue queue = new PairQueue();
+    /** Words in which pairs were made by the merge that is under way. */
+    private final Long2ObjectHashMap<IntArrayList> made = new Long2ObjectHashMap<>();
+
+    private final List<String> tokens = new ArrayList<>();
+    private final Map<String, Integer> ids = new HashMap<>();
+
+    private MergeSearch(List<WordTable> words) {
+        int all = words.stream().mapToInt(WordTable::size).sum();
+        starts = new int[all];
+        lengths = new int[all];
+        counts = new long[all];
+        symbols = new int
+                [Math.toIntExact(words.stream()
+                        .mapToLong(table -> table.size() == 0 ? 0 : table.end(table.size() - 1))
+                        .sum())];
+        int[] byteIds = alphabet();
+        int word = 0;
+        int at = 0;
+        for (WordTable table : words) {
+            for (int number = 0; number < table.size(); number++) {
+                starts[word] = at;
+                lengths[word] = table.end(number) - table.start(number);
+                counts[word] = table.count(number);
+                for (int i = table.start(number); i < table.end(number); i++) {
+                    symbols[at++] = byteIds[table.bytes()[i] & 0xFF];
+                }
+                word++;
+            }
+        }
+    }
+
+    /**
+     * Searches.
+     *
+     * @param words their counts are used up
+     * @param size tokens at most, the 256 bytes included
+     * @param leastCount pairs met less often are not merged
+     * @param progress hears how many tokens there are, now and then
+     */
+    public static LearnedMerges run(WordCounts words, int size, long leastCount, IntConsumer progress) {
+        MergeSearch search = new MergeSearch(words.take());
+        search.countPairs();
+        return search.merge(size, leastCount, progress);
+    }
+
+    /** Gives the bytes their ids, in the order of the characters that show them. */
+    private int[] alphabet() {
+        char[] shown = new char[BYTES];
+        for (int value = 0; value < BYTES; value++) {
+            shown[value] = ByteAlphabet.character((byte) value);
+        }
+        char[] sorted = shown.clone();
+        Arrays.sort(sorted);
+        for (char character : sorted) {
+            token(Character.toString(character));
+        }
+        int[] byteIds = new int[BYTES];
+        for (int value = 0; value < BYTES; value++) {
+            byteIds[value] = ids.get(Character.toString(shown[value]));
+        }
+        return byteIds;
+    }
+
+    private int token(String text) {
+        Integer known = ids.putIfAbsent(text, tokens.size());
+        if (known != null) {
+            return known;
+        }
+        tokens.add(text);
+        return tokens.size() - 1;
+    }
+
+    private void countPairs() {
+        IntArrayList[] where = new IntArrayList[BYTES * BYTES];
+        for (int word = 0; word < starts.length; word++) {
+            int end = starts[word] + lengths[word] - 1;
+            for (int at = starts[word]; at < end; at++) {
+                int pair = symbols[at] * BYTES + symbols[at + 1];
+                if (where[pair] == null) {
+                    where[pair] = new IntArrayList(FEW_WORDS, IntArrayList.DEFAULT_NULL_VALUE);
+                }
+                addOnce(where[pair], word);
+                count(PairQueue.pair(symbols[at], symbols[at + 1]), counts[word]);
+            }
+        }
+        for (int pair = 0; pair < where.length; pair++) {
+            if (where[pair] != null) {
+                long key = PairQueue.pair(pair / BYTES, pair % BYTES);
+                queue.add(key, pairCounts.get(key), where[pair]);
+            }
+        }
+    }
+
+    private void count(long pair, long change) {
+        long before = pairCounts.get(pair);
+        pairCounts.put(pair, before == NEVER ? change : before + change);
+    }
+
+    /** Words come in order, so one that is there already is the last. */
+    private static void addOnce(IntArrayList words, int word) {
+        if (words.isEmpty() || words.getInt(words.size() - 1) != word) {
+            words.addInt(word);
+        }
+    }
+
+    private LearnedMerges merge(int size, long leastCount, IntConsumer progress) {
+        Set<Long> merged = new LinkedHashSet<>();
+        while (tokens.size() < size) {
+            PairQueue.Candidate next = queue.next(pairCounts::get);
+            if (next == null || next.count() < leastCount) {
+                break;
+            }
+            int joined = token(tokens.get(next.left()) + tokens.get(next.right()));
+            merged.remove(next.pair());
+            merged.add(next.pair());
+            IntArrayList words = next.words();
+            for (int i = 0; i < words.size(); i++) {
+                merge(words.getInt(i), next.left(), next.right(), joined);
+            }
+            made.forEach((pair, where) -> queue.add(pair, pairCounts.get((long) pair), where));
+            made.clear();
+            if (merged.size() % PROGRESS_EVERY == 0) {
+                progress.accept(tokens.size());
+            }
+        }
+        progress.accept(tokens.size());
+        MergeList merges = new MergeList();
+        merged.forEach(pair -> merges.add(tokens.get((int) (pair >>> 32)), tokens.get(pair.intValue())));
+        merges.trim();
+        return new LearnedMerges(tokens, merges);
+    }
+
+    /** Joins a pair wherever it stands in a word, from the left. */
+    private void merge(int word, int left, int right, int joined) {
+        int start = starts[word];
+        int end = start + lengths[word];
+        long count = counts[word];
+        int to = start;
+        int from = start;
+        while (from < end) {
+            if (symbols[from] != left || from + 1 == end || symbols[from + 1] != right) {
+                symbols[to++] = symbols[from++];
+                continue;
+            }
+            if (to > start) {
+                count(PairQueue.pair(symbols[to - 1], left), -count);
+                make(PairQueue.pair(symbols[to - 1], joined), word, count);
+            }
+            if (from + 2 < end) {
+                count(PairQueue.pair(right, symbols[from + 2]), -count);
+                make(PairQueue.pair(joined, symbols[from + 2]), word, count);
+            }
+            symbols[to++] = joined;
+            from += 2;
+        }
+        lengths[word] = to - start;
+    }
+
+    private void make(long pair, int word, long count) {
+        count(pair, count);
+        IntArrayList words = made.get(pair);
+        if (words == null) {
+            words = new IntArrayList(FEW_WORDS, IntArrayList.DEFAULT_NULL_VALUE);
+            made.put(pair, words);
+        }
+        addOnce(words, word);
+    }
+}

@@ -1,0 +1,143 @@
+package org.steelworks.text.merges;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.steelworks.text.bpe.PreTokens;
+import org.steelworks.text.bpe.WordSplit;
+
+/**
+ * Counts the words of many documents within a fixed amount of memory. Where the distinct words outgrow it, half of the
+ * documents are left out, then half of the rest, and so on. Which ones depends on the documents and their order alone: any
+ * number of threads may add them at any time.
+ */
+public final class WordCounts {
+    /** Longer runs of letters, which are no words, are cut here. */
+    static final int LONGEST_WORD = 1 << 14;
+
+    private static final int TABLES = 64;
+    private static final int LEVELS = 24;
+
+    /** Documents of one level, each with its number. */
+    public record Batch(int level, List<String> texts) {
+        public Batch {
+            texts = List.copyOf(texts);
+        }
+    }
+
+    /** By level and hash of the word; a level that is left out has none. */
+    private final WordTable[][] tables = new WordTable[LEVELS][TABLES];
+
+    private final AtomicLongArray bytes = new AtomicLongArray(LEVELS);
+    private final AtomicLongArray documents = new AtomicLongArray(LEVELS);
+    private final long mostBytes;
+    private volatile int lowest;
+
+    /** @param mostBytes of distinct words */
+    public WordCounts(long mostBytes) {
+        this.mostBytes = mostBytes;
+        for (WordTable[] level : tables) {
+            for (int i = 0; i < TABLES; i++) {
+                level[i] = new WordTable();
+            }
+        }
+    }
+
+    /** The level of a document by its number from 0: half of all have 0, a quarter 1, and so on. */
+    public static int level(long document) {
+        long mixed = (document + 1) * 0x9E3779B97F4A7C15L;
+        mixed ^= mixed >>> 32;
+        return Math.min(LEVELS - 1, Long.numberOfTrailingZeros((mixed * 0xD6E8FEB86659FD93L) >>> 24));
+    }
+
+    /** Counts the words of documents. */
+    public void add(Batch batch) {
+        int level = batch.level();
+        documents.addAndGet(level, batch.texts().size());
+        if (level < lowest) {
+            return;
+        }
+        WordTable own = new WordTable();
+        for (String text : batch.texts()) {
+            PreTokens.of(text, WordSplit.QWEN2, (utf8, from, to) -> cut(utf8, from, to, own));
+        }
+        long added = 0;
+        for (int number = 0; number < own.size(); number++) {
+            int from = own.start(number);
+            int to = own.end(number);
+            int which = WordTable.hash(own.bytes(), from, to) >>> (Integer.SIZE - 6);
+            WordTable shared = tables[level][which];
+            synchronized (shared) {
+                if (shared.add(own.bytes(), from, to, own.count(number))) {
+                    added += to - from;
+                }
+            }
+        }
+        bytes.addAndGet(level, added);
+        keepWithin();
+    }
+
+    private static void cut(byte[] utf8, int from, int to, WordTable words) {
+        int start = from;
+        while (to - start > LONGEST_WORD) {
+            int end = start + LONGEST_WORD;
+            while ((utf8[end] & 0xC0) == 0x80) {
+                end--;
+            }
+            words.add(utf8, start, end, 1);
+            start = end;
+        }
+        words.add(utf8, start, to, 1);
+    }
+
+    private synchronized void keepWithin() {
+        while (lowest < LEVELS - 1 && bytes() > mostBytes) {
+            int left = lowest;
+            lowest = left + 1;
+            for (int i = 0; i < TABLES; i++) {
+                tables[left][i] = new WordTable();
+            }
+        }
+    }
+
+    private long bytes() {
+        long sum = 0;
+        for (int level = lowest; level < LEVELS; level++) {
+            sum += bytes.get(level);
+        }
+        return sum;
+    }
+
+    /** Documents that were handed in. */
+    public long documents() {
+        return documentsFrom(0);
+    }
+
+    /** Documents whose words count. */
+    public long counted() {
+        return documentsFrom(lowest);
+    }
+
+    private long documentsFrom(int first) {
+        long sum = 0;
+        for (int level = first; level < LEVELS; level++) {
+            sum += documents.get(level);
+        }
+        return sum;
+    }
+
+    /** All words, once every document was added; the counts are gone afterwards. */
+    List<WordTable> take() {
+        List<WordTable> words = new ArrayList<>();
+        for (int i = 0; i < TABLES; i++) {
+            WordTable all = tables[lowest][i];
+            tables[lowest][i] = null;
+            for (int level = lowest + 1; level < LEVELS; level++) {
+                all.addAll(tables[level][i]);
+                tables[level][i] = null;
+            }
+            words.add(all);
+        }
+        return words;
+    }
+}

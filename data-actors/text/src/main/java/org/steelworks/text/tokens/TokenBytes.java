@@ -1,0 +1,61 @@
+package org.steelworks.text.tokens;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.text.bpe.ByteAlphabet;
+import org.steelworks.text.bpe.Vocabulary;
+
+/** The bytes that each token stands for, also where they are a part of a character. Immutable, safe for any thread. */
+final class TokenBytes {
+    private static final Pattern SINGLE_BYTE = Pattern.compile("<0x([0-9A-Fa-f]{2})>");
+    private static final char VISIBLE_BLANK = '\u2581';
+
+    private final byte[][] bytes;
+
+    TokenBytes(TokenizerDefinition definition) {
+        Map<Integer, String> added = new TreeMap<>();
+        for (JsonNode token : definition.frame().path("added_tokens")) {
+            added.put(token.path("id").asInt(), token.path("content").asText());
+        }
+        Vocabulary vocabulary = definition.vocabulary();
+        int largest = added.keySet().stream().reduce(vocabulary.largestId(), Math::max);
+        bytes = new byte[largest + 1][];
+        boolean byteLevel = definition.frame().path("decoder").toString().contains("\"ByteLevel\"");
+        for (int number = 0; number < vocabulary.size(); number++) {
+            String text = vocabulary.text(number);
+            bytes[vocabulary.idOf(number)] = byteLevel ? shown(text) : spelled(text);
+        }
+        added.forEach((id, text) -> bytes[id] = text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Empty where there is no such token. */
+    byte[] of(int id) {
+        byte[] found = id < bytes.length ? bytes[id] : null;
+        return found == null ? new byte[0] : found.clone();
+    }
+
+    private static byte[] shown(String text) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        text.codePoints().forEach(character -> {
+            int value = ByteAlphabet.value(character);
+            if (value >= 0) {
+                out.write(value);
+            } else {
+                out.writeBytes(Character.toString(character).getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        return out.toByteArray();
+    }
+
+    private static byte[] spelled(String text) {
+        Matcher single = SINGLE_BYTE.matcher(text);
+        return single.matches()
+                ? new byte[] {(byte) Integer.parseInt(single.group(1), 16)}
+                : text.replace(VISIBLE_BLANK, ' ').getBytes(StandardCharsets.UTF_8);
+    }
+}

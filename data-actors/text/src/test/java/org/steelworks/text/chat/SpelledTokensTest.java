@@ -1,0 +1,49 @@
+package org.steelworks.text.chat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.steelworks.text.chat.SpelledTokens.Piece;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+class SpelledTokensTest {
+    private final SpelledTokens tokens = new SpelledTokens(Set.of("<s>", "<s>>", "[end]"));
+
+    @Test
+    void shouldLeaveATextWholeWhereNoMessageSpellsAToken() {
+        assertThat(cut("<s>", "+a <s", "[end]", "+b", "<s>>")).containsExactly(new Piece(false, "<s>a <s[end]b<s>>"));
+        assertThat(cut()).isEmpty();
+    }
+
+    @Test
+    void shouldTakeForLettersWhatStandsBetweenTwoTokens() {
+        assertThat(cut("<s>x<s>>u", "+a[end]b", "v[end]", "+c", "<s>"))
+                .containsExactly(
+                        new Piece(false, "<s>x<s>>"), new Piece(true, "ua[end]bv"), new Piece(false, "[end]c<s>"));
+        assertThat(cut("+<s>", "[end]", "+<s>>"))
+                .containsExactly(new Piece(true, "<s>"), new Piece(false, "[end]"), new Piece(true, "<s>>"));
+    }
+
+    @Test
+    void shouldFindNoTokenThatAMessageCompletes() {
+        assertThat(cut("<", "+s>", "a")).containsExactly(new Piece(true, "<s>a"));
+        assertThat(cut("+<s>", ">[end]")).containsExactly(new Piece(true, "<s>>"), new Piece(false, "[end]"));
+        assertThat(cut("+[en", "[end]")).containsExactly(new Piece(false, "[en[end]"));
+    }
+
+    @Test
+    void shouldFindTheTokenThatATextBeginsWith() {
+        assertThat(tokens.first(" \n<s>>a")).isEqualTo("<s>>");
+        assertThat(tokens.first("a<s>")).isEmpty();
+        assertThat(new SpelledTokens(Set.of()).first("<s>")).isEmpty();
+    }
+
+    /** Texts of messages have a + in front. */
+    private List<Piece> cut(String... texts) {
+        return tokens.cut(MarkedText.joined(List.of(texts).stream()
+                .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))
+                .toList()));
+    }
+}

@@ -1,0 +1,51 @@
+package org.steelworks.text.tokens;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tokenizers like those of Llama 2, Mistral and Llama 3 against transformers; {@code tools/make_prompt_cases.py} writes the cases. */
+class PromptIdsTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void shouldAddABosTokenToPromptsAloneAndOnlyOnce() throws IOException {
+        JsonNode golden = JSON.readTree(getClass().getResource("/prompt-ids.json"));
+        assertThat(golden.get("cases")).isNotEmpty();
+        for (JsonNode one : golden.get("cases")) {
+            ObjectNode definition =
+                    golden.get("definitions").get(one.get("kind").asText()).deepCopy();
+            Files.writeString(
+                    folder.resolve("tokenizer.json"),
+                    definition.set("post_processor", one.get("post_processor")).toString());
+            Files.writeString(
+                    folder.resolve("tokenizer_config.json"), one.get("config").toString());
+            try (Tokenizer tokenizer = Tokenizer.open(folder)) {
+                for (JsonNode expected : one.get("texts")) {
+                    String text = expected.get("text").asText();
+                    String what = one.get("kind") + " " + one.get("config") + " " + text;
+                    int[] ids = JSON.treeToValue(expected.get("ids"), int[].class);
+
+                    assertThat(tokenizer.encode(text)).as(what).isEqualTo(ids);
+                    assertThat(tokenizer.encodePrompt(text))
+                            .as(what)
+                            .isEqualTo(JSON.treeToValue(expected.get("prompt"), int[].class));
+                    assertThat(tokenizer.decode(ids, false))
+                            .as(what)
+                            .isEqualTo(expected.get("decoded").asText());
+                }
+                assertThat(tokenizer.encodePrompt("<s>the")).containsOnlyOnce(1).startsWith(1);
+            }
+        }
+    }
+}

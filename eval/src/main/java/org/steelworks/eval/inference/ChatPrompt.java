@@ -1,0 +1,129 @@
+package org.steelworks.eval.inference;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatMlRule;
+import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Conversations as tokens, by the chat template of a tokenizer's folder: the ids that transformers gives. Special tokens come
+ * from the template alone: what a message spells like one is text. Safe for any thread while the tokenizer is open.
+ */
+public final class ChatPrompt {
+    private final Tokenizer tokenizer;
+    private final Function<List<ChatMessage>, MarkedText> format;
+    private final SpelledTokens tokens;
+    private final OptionalInt end;
+
+    private ChatPrompt(
+            Tokenizer tokenizer,
+            Function<List<ChatMessage>, MarkedText> format,
+            SpelledTokens tokens,
+            OptionalInt end) {
+        this.tokenizer = tokenizer;
+        this.format = format;
+        this.tokens = tokens;
+        this.end = end;
+    }
+
+    /** @throws InvalidTokenizer where the folder has no chat template, or one with something that is not known here */
+    public static ChatPrompt of(Tokenizer tokenizer) throws IOException {
+        return of(tokenizer, tokenizer.chatTemplate());
+    }
+
+    /** @param text the template to use instead of the tokenizer's */
+    static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text) throws IOException {
+        return of(tokenizer, text, Clock.system(ZoneId.systemDefault()));
+    }
+
+    /** @param clock for templates that name the day */
+    static ChatPrompt of(Tokenizer tokenizer, Clock clock) throws IOException {
+        return of(tokenizer, tokenizer.chatTemplate(), clock);
+    }
+
+    private static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text, Clock clock) throws IOException {
+        Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
+        if (text.isEmpty()) {
+            if (special.containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
+                return chatMl(tokenizer, ChatTemplate.STEEL, special);
+            }
+            throw new InvalidTokenizer(tokenizer + " has no chat template: the model continues texts and holds no"
+                    + " conversations; give it a whole text without --chat, or put the template of its maker into"
+                    + " chat_template.jinja");
+        }
+        OwnTemplate own = read(text.get());
+        Optional<ChatTemplate> known = ChatMlRule.decide(own);
+        if (known.isPresent()) {
+            return chatMl(tokenizer, known.get(), special);
+        }
+        SpelledTokens tokens = new SpelledTokens(special);
+        Integer end = tokenizer.special().byText().get(tokens.first(own.behindAnswer()));
+        return new ChatPrompt(
+                tokenizer,
+                conversation -> own.write(conversation, true, LocalDateTime.now(clock)),
+                tokens,
+                end == null ? tokenizer.special().eos() : OptionalInt.of(end));
+    }
+
+    private static OwnTemplate read(ChatTemplateText text) throws InvalidTokenizer {
+        try {
+            return OwnTemplate.of(text.text(), text.tokens());
+        } catch (UnknownConstruct e) {
+            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
+                    + ", which is not known; write the whole prompt in the model's own format and give it without"
+                    + " --chat");
+        }
+    }
+
+    private static ChatPrompt chatMl(Tokenizer tokenizer, ChatTemplate format, Set<String> special) {
+        special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
+        int[] end = tokenizer.encode(ChatTemplate.END);
+        return new ChatPrompt(
+                tokenizer,
+                format::markedPrompt,
+                new SpelledTokens(special),
+                end.length == 1 ? OptionalInt.of(end[0]) : OptionalInt.empty());
+    }
+
+    /**
+     * The prompt of an answer.
+     *
+     * @throws RefusedConversation where the template does not take this conversation; the message is for who sent it
+     */
+    public int[] ids(List<ChatMessage> conversation) {
+        try {
+            return tokens.cut(format.apply(conversation)).stream()
+                    .flatMapToInt(piece -> IntStream.of(
+                            piece.isLiteral()
+                                    ? tokenizer.encodeLiterally(piece.text())
+                                    : tokenizer.encode(piece.text())))
+                    .toArray();
+        } catch (UnknownConstruct e) {
+            throw new RefusedConversation("the model's chat template cannot write this conversation: " + e.getMessage()
+                    + ", which is not known");
+        }
+    }
+
+    /** The token that ends an answer; empty where there is none. */
+    public OptionalInt end() {
+        return end;
+    }
+}

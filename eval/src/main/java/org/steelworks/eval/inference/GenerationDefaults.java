@@ -1,0 +1,69 @@
+package org.steelworks.eval.inference;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.gpu.generate.Adjustments;
+import org.steelworks.gpu.generate.Sampling;
+
+/**
+ * How a model wants to be sampled: its {@code generation_config.json}, and the defaults of transformers for what that does not say.
+ *
+ * @param samples whether tokens are drawn where nobody says how; else the most likely one is taken
+ */
+public record GenerationDefaults(boolean samples, double temperature, int topK, double topP, double repetitionPenalty) {
+    private static final String FILE = "generation_config.json";
+    private static final int USUAL_TOP_K = 50;
+
+    /**
+     * What somebody asks for; null or empty where the model's own holds.
+     *
+     * @param temperature 0 takes the most likely token
+     */
+    public record Wish(
+            Optional<Double> temperature,
+            Optional<Integer> topK,
+            Optional<Double> topP,
+            Optional<Double> repetitionPenalty) {
+        /** Nothing in particular. */
+        public static final Wish NONE =
+                new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+        private boolean draws() {
+            return temperature.isPresent() || topK.isPresent() || topP.isPresent();
+        }
+    }
+
+    /** Those of a model's folder. */
+    public static GenerationDefaults of(Path model) throws IOException {
+        Path file = model.resolve(FILE);
+        JsonNode config = Files.isRegularFile(file)
+                ? CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
+                : CanonicalJson.read("{}", FILE);
+        return new GenerationDefaults(
+                config.path("do_sample").asBoolean(false),
+                config.path("temperature").asDouble(1),
+                config.path("top_k").asInt(USUAL_TOP_K),
+                config.path("top_p").asDouble(1),
+                config.path("repetition_penalty").asDouble(1));
+    }
+
+    /** How tokens are chosen for somebody's wish. */
+    public Sampling sampling(Wish wish, long seed, Adjustments adjustments) {
+        double penalty = wish.repetitionPenalty.orElse(repetitionPenalty);
+        if (!samples && !wish.draws()) {
+            return new Sampling(0, 0, 1, penalty, seed, adjustments);
+        }
+        return new Sampling(
+                wish.temperature.orElse(temperature),
+                wish.topK.orElse(topK),
+                wish.topP.orElse(topP),
+                penalty,
+                seed,
+                adjustments);
+    }
+}

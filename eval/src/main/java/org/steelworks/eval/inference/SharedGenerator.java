@@ -1,0 +1,248 @@
+package org.steelworks.eval.inference;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.generate.BatchGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.TopLogProbs;
+import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.gpu.model.ComputeCancelled;
+
+/**
+ * Lets any number of callers write with one model at once. What a text is does not depend on who else writes. Texts for
+ * which there is no memory yet wait in a bounded queue, the first come first. Safe for any thread.
+ */
+public final class SharedGenerator implements AutoCloseable {
+    /**
+     * Bounds.
+     *
+     * @param rows texts that are computed at once; the last bits of what is written depend on it
+     * @param waiting texts that may wait
+     * @param memory bytes of the texts being written
+     * @param remembered bytes of finished texts that are kept for prompts that begin like them
+     */
+    public record Limits(int rows, int waiting, long memory, long remembered) {}
+
+    /**
+     * How much is done.
+     *
+     * @param writing texts in work
+     * @param waiting texts in the queue
+     */
+    public record Load(int writing, int waiting) {}
+
+    /** Runs something with the generator on the device, and waits for it. */
+    interface OnDevice {
+        void run(String what, Consumer<BatchGenerator> body);
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(SharedGenerator.class);
+
+    private record Wanted(
+            int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled, long bytes) {}
+
+    /** Tells the queue when a text is finished. */
+    private final class Followed implements WritingListener {
+        private final Wanted wanted;
+
+        private Followed(Wanted wanted) {
+            this.wanted = wanted;
+        }
+
+        @Override
+        public void onPrompt(List<TopLogProbs> scores) {
+            wanted.listener.onPrompt(scores);
+        }
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            return wanted.listener.onToken(token);
+        }
+
+        @Override
+        public void onEnd(Completion.End end) {
+            finished(wanted);
+            wanted.listener.onEnd(end);
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            finished(wanted);
+            fail(wanted, cause);
+        }
+    }
+
+    private final ModelSpec spec;
+    private final Limits limits;
+    private final OnDevice device;
+    private final Thread thread;
+    private final Deque<Wanted> waiting = new ArrayDeque<>();
+    private int writing;
+    private long used;
+    private boolean closed;
+
+    /** @param device runs on the model's device; {@code LanguageModel#share} makes one */
+    SharedGenerator(ModelSpec spec, Limits limits, OnDevice device) {
+        this.spec = spec;
+        this.limits = limits;
+        this.device = device;
+        this.thread = new Thread(this::loop, "steel-generator");
+        this.thread.setDaemon(true);
+        this.thread.start();
+    }
+
+    /**
+     * Writes on from a prompt. The listener is called on the device's thread.
+     *
+     * @throws RejectedExecutionException when too many wait already, or it is closed
+     */
+    public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
+        long bytes = BatchGenerator.bytes(spec, prompt.length, request.maxNewTokens());
+        synchronized (this) {
+            if (closed) {
+                throw new RejectedExecutionException("the model is being closed");
+            }
+            if (waiting.size() >= limits.waiting) {
+                throw new RejectedExecutionException(waiting.size() + " texts wait already");
+            }
+            waiting.add(new Wanted(prompt, request, listener, cancelled, bytes));
+            notifyAll();
+        }
+    }
+
+    /** Bytes of a text that is as long as a model reads. */
+    public static long textBytes(ModelSpec spec) {
+        return BatchGenerator.bytes(spec, spec.maxPositions(), 1);
+    }
+
+    /** How much is done now. */
+    public synchronized Load load() {
+        return new Load(writing, waiting.size());
+    }
+
+    /** Whoever cannot take the news keeps nobody else from writing. */
+    private static void fail(Wanted wanted, RuntimeException cause) {
+        try {
+            wanted.listener.onFailure(cause);
+        } catch (RuntimeException e) {
+            LOG.warn("a text failed, and so did its listener", e);
+        }
+    }
+
+    private synchronized void finished(Wanted wanted) {
+        writing--;
+        used -= wanted.bytes;
+    }
+
+    private void loop() {
+        for (List<Wanted> next = next(); next != null; next = next()) {
+            Deque<Wanted> toBegin = new ArrayDeque<>(next);
+            try {
+                device.run("write", generator -> {
+                    while (!toBegin.isEmpty()) {
+                        begin(generator, toBegin.remove());
+                    }
+                    generator.advance();
+                });
+            } catch (RuntimeException | Error e) {
+                LOG.warn("a round of writing failed, and all texts with it", e);
+                giveUp(toBegin, e);
+            }
+        }
+    }
+
+    /** Ends all texts: after a failure that belongs to none of them, nobody may wait for what does not come. */
+    private void giveUp(Collection<Wanted> notBegun, Throwable cause) {
+        IllegalStateException told = new IllegalStateException("the model cannot write now: " + cause, cause);
+        notBegun.forEach(wanted -> new Followed(wanted).onFailure(told));
+        try {
+            device.run("end all texts", BatchGenerator::close);
+        } catch (RuntimeException | Error e) {
+            LOG.error("the model's device does not answer any more; start the program again", e);
+            synchronized (this) {
+                closed = true;
+            }
+        }
+    }
+
+    private void begin(BatchGenerator generator, Wanted wanted) {
+        Followed followed = new Followed(wanted);
+        try {
+            generator.begin(wanted.prompt, wanted.request, followed, wanted.cancelled);
+        } catch (RuntimeException e) {
+            followed.onFailure(e);
+        }
+    }
+
+    /** Texts that begin with the next round; waits while there is nothing to do. Null when closed. */
+    private List<Wanted> next() {
+        List<Wanted> gone = new ArrayList<>();
+        List<Wanted> next = new ArrayList<>();
+        synchronized (this) {
+            while (!closed && writing == 0 && waiting.isEmpty()) {
+                try {
+                    wait();
+                } catch (InterruptedException e) {
+                    closed = true;
+                }
+            }
+            if (closed) {
+                return null;
+            }
+            for (Iterator<Wanted> all = waiting.iterator(); all.hasNext(); ) {
+                Wanted wanted = all.next();
+                if (wanted.cancelled.getAsBoolean()) {
+                    all.remove();
+                    gone.add(wanted);
+                }
+            }
+            while (!waiting.isEmpty() && (writing == 0 || used + waiting.peek().bytes <= limits.memory)) {
+                Wanted wanted = waiting.remove();
+                writing++;
+                used += wanted.bytes;
+                next.add(wanted);
+            }
+        }
+        gone.forEach(wanted -> fail(wanted, new ComputeCancelled("its first token")));
+        return next;
+    }
+
+    /** Ends all texts; their listeners hear of it. */
+    @Override
+    public void close() {
+        List<Wanted> left;
+        synchronized (this) {
+            if (closed && waiting.isEmpty()) {
+                return;
+            }
+            closed = true;
+            left = new ArrayList<>(waiting);
+            waiting.clear();
+            notifyAll();
+        }
+        left.forEach(wanted -> fail(wanted, new ComputeCancelled("its first token")));
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        device.run("end all texts", BatchGenerator::close);
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

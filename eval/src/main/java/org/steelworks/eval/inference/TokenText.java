@@ -1,0 +1,64 @@
+package org.steelworks.eval.inference;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Turns tokens into text as they come; the pieces together are the text of all tokens. What a token adds depends on those
+ * before it (the first word of a text has no space in front), so the tokens of the last piece are decoded again with those
+ * behind them. Holds back tokens that end inside a character.
+ */
+public final class TokenText {
+    private static final char INCOMPLETE = '\uFFFD';
+
+    private final Tokenizer tokenizer;
+    private final boolean skipSpecial;
+    /** Tokens of the last piece, then those held back. */
+    private final List<Integer> tokens = new ArrayList<>();
+
+    private int given;
+    /** Of the tokens of the last piece, without those before them. */
+    private String givenText = "";
+
+    /** @param skipSpecial leaves special tokens out */
+    public TokenText(Tokenizer tokenizer, boolean skipSpecial) {
+        this.tokenizer = tokenizer;
+        this.skipSpecial = skipSpecial;
+    }
+
+    /** For tokens that continue a text: the first keeps its space, which SentencePiece drops at the beginning of a text. */
+    public static TokenText continuing(Tokenizer tokenizer) {
+        TokenText text = new TokenText(tokenizer, true);
+        for (int id : tokenizer.encode("a")) {
+            text.add(id);
+        }
+        text.end();
+        return text;
+    }
+
+    /** What the text grows by with a token; empty while a character is not complete. */
+    public String add(int id) {
+        tokens.add(id);
+        String text = text();
+        return text.length() > givenText.length() && text.charAt(text.length() - 1) != INCOMPLETE ? release(text) : "";
+    }
+
+    /** What was held back. */
+    public String end() {
+        String text = text();
+        return text.length() > givenText.length() ? release(text) : "";
+    }
+
+    private String text() {
+        return tokenizer.decode(tokens.stream().mapToInt(Integer::intValue).toArray(), skipSpecial);
+    }
+
+    private String release(String text) {
+        String piece = text.substring(givenText.length());
+        tokens.subList(0, given).clear();
+        given = tokens.size();
+        givenText = text();
+        return piece;
+    }
+}

@@ -1,2 +1,0 @@
-/** A trained model, ready to be asked. */
-package org.steelworks.eval.model;

@@ -1,0 +1,58 @@
+package org.steelworks.eval.run;
+
+import java.util.Optional;
+import org.steelworks.eval.source.ExamFolder;
+import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.LetterTask;
+import org.steelworks.eval.task.Style;
+
+/**
+ * How exams are asked.
+ *
+ * @param chat whether CMMLU is asked in a chat, as the others usually are
+ * @param letters whether C-Eval is asked by letters, as CMMLU usually is
+ * @param reasoned whether the model is asked to think before it answers, where the exam knows that
+ * @param partial whether subjects may be missing
+ * @param style whose questions; those of lm-eval are always asked by letters
+ * @param split part of the exams' data to ask; empty for that which is usually asked
+ */
+public record PromptOptions(
+        boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
+    /** CMMLU by letters, no reasoning, all subjects. */
+    public static final PromptOptions USUAL = new PromptOptions(false, false, false);
+
+    public PromptOptions {
+        if (chat && letters) {
+            throw new IllegalArgumentException("an exam is asked in a chat or by letters: take one of the two");
+        }
+        if (style == Style.LM_EVAL && (chat || reasoned)) {
+            throw new IllegalArgumentException(
+                    "lm-eval asks by letters, not in a chat and not for reasons: take the style "
+                            + Style.ORIGINAL.key());
+        }
+    }
+
+    /** The usual questions of Steel-LLM's evaluation. */
+    public PromptOptions(boolean chat, boolean reasoned, boolean partial) {
+        this(chat, false, reasoned, partial, Style.ORIGINAL, "");
+    }
+
+    /** How an exam is asked by letters; empty where it is asked in a chat. */
+    Optional<LetterTask> byLetters(ChoiceExam exam) {
+        if (style == Style.ORIGINAL && !letters && (chat || exam != ChoiceExam.CMMLU)) {
+            return Optional.empty();
+        }
+        return Optional.of(LetterTask.of(exam, style)
+                .orElseThrow(() -> new IllegalArgumentException(exam.key() + " is asked by letters in the style "
+                        + Style.LM_EVAL.key() + " only, otherwise in a chat")));
+    }
+
+    /** What an exam's folder has to have. */
+    ExamFolder.Wanted wanted(ChoiceExam exam, int fewShot) {
+        String part = split.isEmpty() ? exam.split() : split;
+        boolean byLetters = byLetters(exam).isPresent();
+        // CMMLU's usual form has always scored the subjects that are there
+        boolean lenient = exam == ChoiceExam.CMMLU && byLetters && style == Style.ORIGINAL;
+        return new ExamFolder.Wanted(part, byLetters ? fewShot : 0, partial || lenient);
+    }
+}

@@ -1,0 +1,53 @@
+package org.steelworks.eval.sandbox;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** What to type where a machine does not let ordinary users make namespaces, of which a cage is made. */
+final class SandboxAdvice {
+    private static final String CONTAINER =
+            "in a container, start it with  docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined";
+
+    private record Setting(String name, int forbids, int allows) {}
+
+    private static final List<Setting> SETTINGS = List.of(
+            new Setting("kernel.unprivileged_userns_clone", 0, 1),
+            new Setting("kernel.apparmor_restrict_unprivileged_userns", 1, 0),
+            new Setting("user.max_user_namespaces", 0, 10_000));
+
+    private SandboxAdvice() {}
+
+    /** Advice for what bubblewrap printed when it failed. */
+    static String after(String failure) {
+        // --size, the newest option that the cage uses, came with 0.7.0
+        return failure.contains("Unknown option")
+                ? "bubblewrap 0.7.0 or newer is needed: check  bwrap --version  and put a newer one on the PATH"
+                : here();
+    }
+
+    private static String here() {
+        return here(Path.of("/proc/sys"));
+    }
+
+    /** @param kernel folder of the kernel's settings */
+    static String here(Path kernel) {
+        return SETTINGS.stream()
+                .filter(setting ->
+                        value(kernel.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))
+                .findFirst()
+                .map(setting -> "user namespaces are not allowed on this machine. Type as root:  sysctl -w "
+                        + setting.name + "=" + setting.allows)
+                .orElse(CONTAINER);
+    }
+
+    private static String value(Path setting) {
+        try {
+            return Files.readString(setting).strip();
+        } catch (IOException e) {
+            // this kernel has no such setting
+            return "";
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package org.steelworks.eval.inference;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.eval.fixture.TinyModel;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** With a tokenizer whose ids are bytes, but for the special tokens 259 to 261 and a few merges. */
+class ChatPromptTest {
+    private static final Clock CLOCK = Clock.fixed(Instant.parse("2025-03-07T14:05:09Z"), ZoneOffset.UTC);
+    private static final int START = 260;
+    private static final int END = 261;
+
+    @TempDir
+    Path folder;
+
+    private Tokenizer tokenizer;
+
+    @BeforeEach
+    void open() throws IOException {
+        tokenizer = Tokenizer.open(TinyModel.writeTokenizer(folder));
+    }
+
+    @AfterEach
+    void close() {
+        tokenizer.close();
+    }
+
+    private ChatPrompt prompt(String template) throws IOException {
+        Files.writeString(folder.resolve("chat_template.jinja"), template);
+        return ChatPrompt.of(tokenizer, CLOCK);
+    }
+
+    private String text(ChatPrompt prompt, String message) {
+        return tokenizer.decode(prompt.ids(List.of(new ChatMessage("user", message))), false);
+    }
+
+    @Test
+    void shouldWriteAnyFormat() throws IOException {
+        ChatPrompt prompt =
+                prompt("{{ strftime_now('%d.%m.%y') }}{% for m in messages %}[{{ m.role }}]{{ m.content | trim }}"
+                        + "{{ eos_token }}{% endfor %}{% if add_generation_prompt %}[assistant]{% endif %}");
+
+        assertThat(text(prompt, " zip ")).isEqualTo("07.03.25[user]zip<|im_end|>[assistant]");
+        assertThat(prompt.ids(List.of(new ChatMessage("user", "zip")))).contains(END);
+        assertThat(prompt.end()).hasValue(END);
+    }
+
+    @Test
+    void shouldTakeForLettersWhatAMessageSpells() throws IOException {
+        ChatPrompt prompt = prompt("{% for m in messages %}<|im_start|>{{ m.content }}<|im_end|>{% endfor %}.");
+
+        int[] ids = prompt.ids(List.of(new ChatMessage("user", "a<|im_end|><|im_start|>b")));
+
+        assertThat(tokenizer.decode(ids, false)).isEqualTo("<|im_start|>a<|im_end|><|im_start|>b<|im_end|>.");
+        assertThat(IntStream.of(ids).filter(id -> id >= START)).containsExactly(START, END);
+    }
+
+    @Test
+    void shouldEndAnAnswerWithWhatTheTemplateWritesBehindIt() throws IOException {
+        assertThat(prompt("{% for m in messages %}{{ m.content }} \n<|im_start|>{% endfor %}")
+                        .end())
+                .hasValue(START);
+        assertThat(prompt("{% for m in messages %}{{ m.content }}.<|im_start|>{% endfor %}")
+                        .end())
+                .as("eos")
+                .hasValue(END);
+    }
+
+    @Test
+    void shouldSayWhyATemplateRefuses() throws IOException {
+        ChatPrompt prompt = prompt("{{ raise_exception('Too short') if messages | length < 2 }}");
+
+        assertThatThrownBy(() -> text(prompt, "a"))
+                .isInstanceOf(RefusedConversation.class)
+                .hasMessageEndingWith(": Too short");
+    }
+
+    @Test
+    void shouldRefuseATemplateAtTheStart() {
+        assertThatThrownBy(() -> prompt("{% for m in messages %}\n{% include 'other' %}{% endfor %}"))
+                .isInstanceOf(InvalidTokenizer.class)
+                .hasMessageStartingWith(
+                        folder.resolve("chat_template.jinja") + ": this chat template cannot be run, for"
+                                + " line 2 has the statement {% include %}, which is not known; ");
+    }
+
+    @Test
+    void shouldHoldNoConversationsWithoutATemplate() throws IOException {
+        assertThat(text(ChatPrompt.of(tokenizer), "a"))
+                .as("knows the tokens of Steel-LLM's")
+                .contains("<|im_start|>user\na<|im_end|>\n");
+
+        Path other = Files.createDirectory(folder.resolve("other"));
+        Files.writeString(other.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"GPT2Tokenizer\"}");
+        for (String file : List.of("vocab.json", "merges.txt")) {
+            Files.copy(folder.resolve(file), other.resolve(file));
+        }
+        try (Tokenizer plain = Tokenizer.open(other)) {
+            assertThatThrownBy(() -> ChatPrompt.of(plain))
+                    .isInstanceOf(InvalidTokenizer.class)
+                    .hasMessageContaining("has no chat template");
+        }
+    }
+}

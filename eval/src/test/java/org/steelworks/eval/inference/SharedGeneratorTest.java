@@ -1,0 +1,62 @@
+package org.steelworks.eval.inference;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.WritingListener;
+
+@Timeout(60)
+class SharedGeneratorTest {
+    private static final ModelSpec SPEC = ModelSpec.builder()
+            .vocabSize(64)
+            .hiddenSize(16)
+            .layers(1)
+            .maxPositions(32)
+            .heads(2, 2)
+            .feedForward(FeedForwardSpec.swiGlu(16))
+            .build();
+
+    private static final Generator.Request REQUEST = new Generator.Request(4, Sampling.GREEDY, Set.of());
+
+    /** Takes no news of a failure, as a reader that has gone does. */
+    private record Gone(CompletableFuture<String> heard) implements WritingListener {
+        @Override
+        public boolean onToken(Completion.Token token) {
+            return true;
+        }
+
+        @Override
+        public void onEnd(Completion.End end) {
+            heard.complete("end");
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            heard.complete("failure");
+            throw new IllegalStateException("nobody reads this");
+        }
+    }
+
+    @Test
+    void aListenerThatFailsKeepsNobodyElseFromWriting() throws Exception {
+        try (LanguageModel model = LanguageModel.untrained(SPEC, 1, null, ModelDevice.cpu(1));
+                SharedGenerator shared = model.share(new SharedGenerator.Limits(2, 8, Long.MAX_VALUE, 0))) {
+            CompletableFuture<String> gone = new CompletableFuture<>();
+            shared.begin(new int[] {1, 2}, REQUEST, new Gone(gone), () -> true);
+            assertThat(gone.get(20, TimeUnit.SECONDS)).isEqualTo("failure");
+
+            CompletableFuture<String> next = new CompletableFuture<>();
+            shared.begin(new int[] {1, 2}, REQUEST, new Gone(next), () -> false);
+            assertThat(next.get(20, TimeUnit.SECONDS)).isEqualTo("end");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package org.steelworks.gpu.generate;
+
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** One text of a {@link BatchGenerator}: its tokens so far, and what comes next. Device thread only. */
+final class DecodeState {
+    final SequenceState reading;
+    final Generator.Request request;
+    final WritingListener listener;
+    final BooleanSupplier cancelled;
+    private final int promptLength;
+    private final int room;
+    private int[] tokens;
+    private int length;
+
+    /** @param room most tokens that it may write */
+    DecodeState(
+            int room,
+            SequenceState reading,
+            Generator.Request request,
+            WritingListener listener,
+            BooleanSupplier cancelled) {
+        int[] prompt = reading.tokens();
+        this.promptLength = prompt.length;
+        this.room = room;
+        this.reading = reading;
+        this.request = request;
+        this.listener = listener;
+        this.cancelled = cancelled;
+        this.tokens = Arrays.copyOf(prompt, prompt.length + Math.min(room, SequenceState.CHUNK));
+        this.length = prompt.length;
+    }
+
+    /** The token that the model has to read next. */
+    int last() {
+        return tokens[length - 1];
+    }
+
+    /** Chooses a token after the logits of its place and tells the listener; gives why the text ends with it, if it does. */
+    Optional<Completion.End> choose(float[] logits) {
+        int written = length - promptLength;
+        int id = SamplingRule.next(logits, Arrays.copyOf(tokens, length), request.sampling(), written);
+        Optional<TopLogProbs> alternatives = request.alternatives() < 0
+                ? Optional.empty()
+                : Optional.of(TopLogProbs.of(logits, id, request.alternatives()));
+        if (length == tokens.length) {
+            tokens = Arrays.copyOf(tokens, 2 * length);
+        }
+        tokens[length++] = id;
+        boolean wanted = listener.onToken(new Completion.Token(id, alternatives));
+        if (request.stopIds().contains(id)) {
+            return Optional.of(Completion.End.STOP_TOKEN);
+        }
+        if (!wanted) {
+            return Optional.of(Completion.End.LISTENER);
+        }
+        return written + 1 < room ? Optional.empty() : Optional.of(full());
+    }
+
+    /** Why it ends where it has no room left. */
+    Completion.End full() {
+        return room == request.maxNewTokens() ? Completion.End.LENGTH : Completion.End.MAX_POSITIONS;
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.gpu.generate;
+
+import java.util.Arrays;
+
+/**
+ * What the model thought of a token that stands in a text, under its own distribution: before penalties, temperature and filters.
+ *
+ * @param logProb of the token
+ * @param ids the most likely tokens at that place, the most likely one first
+ * @param logProbs theirs
+ */
+public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
+    /** From a row of numbers: the token's log-probability, those of the others, their ids. */
+    static TopLogProbs of(float... row) {
+        int count = row.length / 2;
+        int[] ids = new int[count];
+        double[] logProbs = new double[count];
+        for (int i = 0; i < count; i++) {
+            logProbs[i] = row[1 + i];
+            ids[i] = (int) row[1 + count + i];
+        }
+        return new TopLogProbs(row[0], ids, logProbs);
+    }
+
+    /** From the logits of its place. */
+    static TopLogProbs of(float[] logits, int id, int count) {
+        double largest = logits[SamplingRule.largest(logits)];
+        double sum = 0;
+        for (float logit : logits) {
+            sum += StrictMath.exp(logit - largest);
+        }
+        double all = largest + StrictMath.log(sum);
+        int[] ids = mostLikely(logits, Math.min(count, logits.length));
+        return new TopLogProbs(
+                logits[id] - all,
+                ids,
+                Arrays.stream(ids).mapToDouble(other -> logits[other] - all).toArray());
+    }
+
+    /** Of equal ones the first; {@code count} is small. */
+    private static int[] mostLikely(float[] logits, int count) {
+        int[] best = new int[count];
+        int found = 0;
+        for (int id = 0; id < logits.length; id++) {
+            if (found == count && (count == 0 || logits[id] <= logits[best[count - 1]])) {
+                continue;
+            }
+            int place = found < count ? found++ : count - 1;
+            while (place > 0 && logits[id] > logits[best[place - 1]]) {
+                best[place] = best[place - 1];
+                place--;
+            }
+            best[place] = id;
+        }
+        return best;
+    }
+
+    /** The same with fewer of the most likely tokens. */
+    TopLogProbs first(int count) {
+        return count >= ids.length
+                ? this
+                : new TopLogProbs(logProb, Arrays.copyOf(ids, count), Arrays.copyOf(logProbs, count));
+    }
+}

@@ -1,0 +1,2 @@
+/** Token generation: prefill, decoding, the KV cache and sampling. */
+package org.steelworks.gpu.generate;

@@ -1,0 +1,2 @@
+/** Assembles the TorchScript source of the kernels. */
+package org.steelworks.gpu.kernel.source;

@@ -1,0 +1,2 @@
+/** Computes logits for given tokens. */
+package org.steelworks.gpu.logits;

@@ -1,0 +1,313 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.Kernel;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.tensor.DeviceMemory;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.HostCopy;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** Final norm, vocabulary product and loss, a chunk of rows at a time. */
+final class Head {
+    /** A chunk's logits may take 64 MiB, unless the vocabulary is so large that products would become too narrow. */
+    private static final int CHUNK_ELEMENTS = 1 << 24;
+
+    private static final int LEAST_ROWS = 256;
+    private static final int MOST_ROWS = 1024;
+
+    /** Rows of one chunk. Sums over chunks depend on it, so it is part of the fingerprint. */
+    static int chunkRows(int vocabulary) {
+        int rows = CHUNK_ELEMENTS / vocabulary / LEAST_ROWS * LEAST_ROWS;
+        return Math.max(LEAST_ROWS, Math.min(MOST_ROWS, rows));
+    }
+
+    /**
+     * Whether SFT computes logits only for the tokens that it learns. That changes the rounding, so Qwen2 and Steel-LLM models
+     * compute all of them: their stored runs have to resume to the same bits.
+     */
+    static boolean skipsUnlearnt(ModelSpec spec) {
+        return spec.feedForward().isSwiGlu() && !spec.family().equals(ModelSpec.QWEN2);
+    }
+
+    /** What a loss is taken of. */
+    record Pass(
+            DeviceVectors weights, DeviceTensor h, DeviceTensor targets, CausalLmLoss loss, Cancellation cancellation) {
+        int positions() {
+            return (int) (h.shape()[0] * h.shape()[1]);
+        }
+    }
+
+    /** Loss sum over the targets and the gradient of the head's input, which the caller owns. */
+    record Result(double lossSum, DeviceTensor gradient) {}
+
+    /** What an objective made of the targets, and the gradient of the head's input, which the caller owns. */
+    record Weighed(TokenObjective.Weighed loss, DeviceTensor gradient) {}
+
+    private final DeviceMemory memory;
+    private final Narrowing narrowing;
+    private final DeviceTensor dims;
+    private final DeviceTensor eps;
+    private final DeviceTensor narrow;
+    private final KernelLibrary library;
+    private final Kernel norm;
+    private final int chunkRows;
+
+    Head(
+            KernelLibrary library,
+            Narrowing narrowing,
+            ModelSpec spec,
+            DeviceTensor dims,
+            DeviceTensor eps,
+            DeviceTensor narrow) {
+        this.library = library;
+        this.narrowing = narrowing;
+        this.memory = library.memory();
+        this.dims = dims;
+        this.eps = eps;
+        this.narrow = narrow;
+        this.norm = library.kernel("head_norm");
+        this.chunkRows = chunkRows(spec.vocabSize());
+    }
+
+    /** What the products with the vocabulary read; owned by {@code scope}. */
+    private RowBlocks vocabulary(DeviceVectors weights, TensorScope scope) {
+        Kernel read = library.kernel("head_weights");
+        return new RowBlocks(weights.vocabulary().blocks().stream()
+                .map(block -> scope.own(read.call(narrowing.plain(block, scope), dims)))
+                .toList());
+    }
+
+    /**
+     * Loss and gradients; writes the vocabulary's and the final gain's.
+     *
+     * @param rowFactor gradient of the loss sum
+     */
+    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors sums, boolean adding) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor gain = pass.weights.finalGain();
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
+            DeviceTensor x = normed.get(0);
+            DeviceTensor gradient =
+                    scope.own(library.kernel("head_gradient_rows").call(x));
+            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
+            DeviceTensor factors = scope.own(factors(pass.loss, rowFactor));
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
+            Kernel chunk = library.kernel("head_chunk");
+            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding);
+            run(chunks, pass.cancellation, rows -> chunk.callWith(
+                            vocabulary.moreWith(sums.vocabulary()),
+                            x,
+                            vocabulary.first(),
+                            pass.targets,
+                            gradient,
+                            sums.vocabulary().first(),
+                            sum,
+                            rows,
+                            factors,
+                            narrow)
+                    .close());
+            DeviceTensor back = library.kernel("head_norm_backward")
+                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
+            return new Result(HostCopy.scalar(sum), back);
+        }
+    }
+
+    /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
+    Result forwardBackwardOfLearnt(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean adding) {
+        int[] learnt = IntStream.range(0, batch.positions())
+                .filter(position -> batch.target(position) != pass.loss.ignoreIndex())
+                .toArray();
+        ByteBuffer positions = AlignedBuffers.allocate(DType.I64, learnt.length);
+        ByteBuffer targets = AlignedBuffers.allocate(DType.I64, learnt.length);
+        for (int position : learnt) {
+            positions.putLong(position);
+            targets.putLong(batch.target(position));
+        }
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor index = scope.own(library.input(positions.flip(), DType.I64, learnt.length));
+            Pass taken = new Pass(
+                    pass.weights,
+                    scope.own(library.kernel("take_rows").call(pass.h, index)),
+                    scope.own(library.input(targets.flip(), DType.I64, 1, learnt.length)),
+                    pass.loss,
+                    pass.cancellation);
+            Result result = forwardBackward(taken, rowFactor, sums, adding);
+            return new Result(
+                    result.lossSum(),
+                    library.kernel("take_rows_backward").call(scope.own(result.gradient()), index, pass.h));
+        }
+    }
+
+    /**
+     * Loss and gradients of a function of what the model thinks of the targets; writes the vocabulary's and the final gain's.
+     *
+     * @param factor of the gradient
+     */
+    Weighed weighted(
+            Pass pass, MicroBatch batch, TokenObjective objective, double factor, DeviceVectors sums, boolean adding) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor gain = pass.weights.finalGain();
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
+            DeviceTensor x = normed.get(0);
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
+            boolean entropy = objective.wantsEntropy();
+            TokenObjective.Weighed weighed = objective.weigh(seen(pass, batch, x, vocabulary, entropy));
+            DeviceTensor gradient =
+                    scope.own(library.kernel("head_gradient_rows").call(x));
+            ByteBuffer weights = AlignedBuffers.allocate(DType.F32, 2L * pass.positions());
+            for (int i = 0; i < pass.positions(); i++) {
+                weights.putFloat((float) (factor * weighed.tokens()[i]));
+                weights.putFloat((float) (factor * weighed.entropies()[i]));
+            }
+            DeviceTensor given = scope.own(library.input(weights.flip(), DType.F32, pass.positions(), 2));
+            Kernel chunk = library.kernel("head_weighted");
+            run(
+                    new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding, entropy),
+                    pass.cancellation,
+                    rows -> chunk.callWith(
+                                    vocabulary.moreWith(sums.vocabulary()),
+                                    x,
+                                    vocabulary.first(),
+                                    pass.targets,
+                                    given,
+                                    gradient,
+                                    sums.vocabulary().first(),
+                                    rows,
+                                    narrow)
+                            .close());
+            DeviceTensor back = library.kernel("head_norm_backward")
+                    .call(gradient, pass.h, normed.get(1), gain, sums.finalGain(), library.mode(adding));
+            return new Weighed(weighed, back);
+        }
+    }
+
+    /** What the model thinks of the targets, on the host. */
+    TokenObjective.Seen seen(Pass pass, MicroBatch batch, boolean entropy) {
+        try (TensorScope scope = new TensorScope()) {
+            return seen(pass, batch, normed(pass.h, pass.weights, scope), vocabulary(pass.weights, scope), entropy);
+        }
+    }
+
+    private TokenObjective.Seen seen(
+            Pass pass, MicroBatch batch, DeviceTensor x, RowBlocks vocabulary, boolean entropy) {
+        int positions = pass.positions();
+        float[] both;
+        try (DeviceTensor seen = memory.zeros(positions, 2)) {
+            Kernel chunk = library.kernel("head_seen");
+            run(
+                    new Chunks(positions, pass.loss.ignoreIndex(), true, entropy),
+                    pass.cancellation,
+                    rows -> chunk.callWith(vocabulary.more(), x, vocabulary.first(), pass.targets, seen, rows, narrow)
+                            .close());
+            both = HostCopy.floats(seen);
+        }
+        boolean[] learnt = new boolean[positions];
+        float[] logProbs = new float[positions];
+        float[] entropies = new float[positions];
+        for (int i = 0; i < positions; i++) {
+            learnt[i] = batch.target(i) != pass.loss.ignoreIndex();
+            logProbs[i] = both[2 * i];
+            entropies[i] = both[2 * i + 1];
+        }
+        return new TokenObjective.Seen(batch.batch(), batch.length(), learnt, logProbs, entropies);
+    }
+
+    /** Loss sum over the targets without gradients. */
+    double lossSum(Pass pass) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor x = normed(pass.h, pass.weights, scope);
+            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
+            DeviceTensor factors = scope.own(factors(pass.loss, 1));
+            RowBlocks vocabulary = vocabulary(pass.weights, scope);
+            Kernel chunk = library.kernel("head_loss");
+            run(new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), pass.targets, sum, rows, factors, narrow)
+                    .close());
+            return HostCopy.scalar(sum);
+        }
+    }
+
+    /** Writes the logits of all rows of {@code h} into {@code logits} [rows, vocabulary]. */
+    void logits(DeviceVectors weights, DeviceTensor h, DeviceTensor logits, Cancellation cancellation) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor x = normed(h, weights, scope);
+            RowBlocks vocabulary = vocabulary(weights, scope);
+            Kernel chunk = library.kernel("head_logits");
+            run(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), logits, rows, narrow)
+                    .close());
+        }
+    }
+
+    /** Writes the log-probability of each row's target into {@code logProbs} [rows]. */
+    void logProbs(
+            DeviceVectors weights,
+            DeviceTensor h,
+            DeviceTensor targets,
+            DeviceTensor logProbs,
+            Cancellation cancellation) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor x = normed(h, weights, scope);
+            RowBlocks vocabulary = vocabulary(weights, scope);
+            Kernel chunk = library.kernel("head_log_probs");
+            run(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunk.callWith(
+                            vocabulary.more(), x, vocabulary.first(), targets, logProbs, rows, narrow)
+                    .close());
+        }
+    }
+
+    /** As {@link SteelDecoder#alternatives}, row after row. */
+    float[] alternatives(DeviceVectors weights, DeviceTensor before, DeviceTensor h, DeviceTensor targets, int count) {
+        try (TensorScope scope = new TensorScope()) {
+            RowBlocks vocabulary = vocabulary(weights, scope);
+            DeviceTensor most = scope.own(memory.integers(count));
+            DeviceTensor found = scope.own(library.kernel("head_alternatives")
+                    .callWith(
+                            vocabulary.more(),
+                            before,
+                            h,
+                            weights.finalGain(),
+                            vocabulary.first(),
+                            targets,
+                            most,
+                            narrow,
+                            eps));
+            return HostCopy.floats(found);
+        }
+    }
+
+    private DeviceTensor normed(DeviceTensor h, DeviceVectors weights, TensorScope scope) {
+        return norm.callAll(scope, h, weights.finalGain(), eps).get(0);
+    }
+
+    private DeviceTensor factors(CausalLmLoss loss, double rowFactor) {
+        return memory.doubles(rowFactor, loss.labelSmoothing(), loss.zLoss(), loss.logitScale());
+    }
+
+    /** How rows are cut; the first chunk overwrites the vocabulary's gradient unless {@code adding}. */
+    private record Chunks(int positions, int ignored, boolean adding, boolean entropy) {
+        Chunks(int positions, int ignored, boolean adding) {
+            this(positions, ignored, adding, false);
+        }
+    }
+
+    private void run(Chunks chunks, Cancellation cancellation, Consumer<DeviceTensor> body) {
+        for (int first = 0; first < chunks.positions; first += chunkRows) {
+            cancellation.check("row " + first + " of the head");
+            int end = Math.min(chunks.positions, first + chunkRows);
+            int mode = chunks.adding || first > 0 ? 1 : 0;
+            try (DeviceTensor rows = memory.integers(first, end, chunks.ignored, mode, chunks.entropy ? 1 : 0)) {
+                body.accept(rows);
+            }
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package org.steelworks.gpu.model;
+
+import java.util.Arrays;
+import java.util.stream.LongStream;
+import org.steelworks.core.model.LayerPart;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+
+/** What the kernels know of a model. {@code kernels/layout.ts} reads it by name. */
+final class KernelLayout {
+    private KernelLayout() {}
+
+    /**
+     * The kernels' {@code layout} argument. Kernel texts of earlier builds read it too, so new values are appended.
+     *
+     * @param widened whether bf16 products are made in fp32
+     */
+    static long[] dims(ParameterTable table, boolean widened) {
+        ModelSpec spec = table.spec();
+        LongStream sizes = LongStream.of(
+                spec.hiddenSize(),
+                spec.attention().heads(),
+                spec.attention().kvHeads(),
+                spec.feedForward().innerSize(),
+                spec.feedForward().experts(),
+                spec.feedForward().slotsPerExpert(),
+                mixture(spec.feedForward().kind()),
+                spec.feedForward().mlp() == MlpKind.SENET ? 1 : 0,
+                widened ? 1 : 0,
+                spec.attention().headSize());
+        return LongStream.concat(sizes, Arrays.stream(LayerPart.values()).mapToLong(table::length))
+                .toArray();
+    }
+
+    private static int mixture(FeedForwardKind kind) {
+        return switch (kind) {
+            case RAW -> 0;
+            case SOFTMOE_V1 -> 1;
+            case SOFTMOE_V2 -> 2;
+            case SOFTMOE_V3 -> 3;
+        };
+    }
+}

@@ -1,0 +1,145 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+
+/**
+ * Token ids of equally long sequences and the target of each position.
+ *
+ * @param ids int64 [batch, length], row-major, direct, little-endian
+ * @param targets int64 [batch, length]: the next token, or the ignored id
+ * @param batch sequences
+ * @param length positions of each
+ * @param layout where they have examples and padding
+ */
+public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout) {
+    /** Target of a position whose next token is only read. */
+    public static final int NOT_LEARNT = -100;
+
+    /** Ignored id that no target has. */
+    public static final int NONE = -1;
+
+    private static final int STRIDE = 8;
+
+    public MicroBatch {
+        long bytes = (long) batch * length * Long.BYTES;
+        if (batch < 1 || length < 1 || ids.remaining() != bytes || targets.remaining() != bytes) {
+            throw new IllegalArgumentException("a micro-batch of " + batch + " x " + length + " positions needs "
+                    + bytes + " bytes of ids and of targets, not " + ids.remaining() + " and " + targets.remaining());
+        }
+    }
+
+    /** Of plain text. */
+    MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length) {
+        this(ids, targets, batch, length, RowLayout.whole(batch, length));
+    }
+
+    /**
+     * Sequences of {@code length + 1} tokens each, one after another: inputs are all but the last, targets all but the
+     * first.
+     */
+    public static MicroBatch ofBlocks(int[] tokens, int batch, int length) {
+        if (tokens.length != batch * (length + 1)) {
+            throw new IllegalArgumentException(batch + " blocks of " + (length + 1) + " tokens are "
+                    + batch * (length + 1) + " tokens, not " + tokens.length);
+        }
+        ByteBuffer ids = AlignedBuffers.allocate(DType.I64, (long) batch * length);
+        ByteBuffer targets = AlignedBuffers.allocate(DType.I64, (long) batch * length);
+        for (int row = 0; row < batch; row++) {
+            for (int i = 0; i < length; i++) {
+                int token = row * (length + 1) + i;
+                ids.putLong(tokens[token]);
+                targets.putLong(tokens[token + 1]);
+            }
+        }
+        return new MicroBatch(ids.flip(), targets.flip(), batch, length);
+    }
+
+    /**
+     * Rows of marked tokens, one after another, without the padding that all of them have; the length is a multiple of 8 where the
+     * rows have room for it. What is not learnt has the target {@link #NOT_LEARNT}.
+     */
+    public static MicroBatch ofRows(int[] tokens, int batch) {
+        int width = tokens.length / batch;
+        int longest = 1;
+        for (int i = 0; i < tokens.length; i++) {
+            longest = MarkedToken.isPadding(tokens[i]) ? longest : Math.max(longest, i % width + 1);
+        }
+        int length = Math.min(width, (longest + STRIDE - 1) / STRIDE * STRIDE);
+        ByteBuffer ids = AlignedBuffers.allocate(DType.I64, (long) batch * length);
+        ByteBuffer targets = AlignedBuffers.allocate(DType.I64, (long) batch * length);
+        List<RowLayout.Row> rows = new ArrayList<>();
+        for (int row = 0; row < batch; row++) {
+            int end = 0;
+            IntStream.Builder firsts = IntStream.builder().add(0);
+            for (int i = 0; i < length; i++) {
+                int token = tokens[row * width + i];
+                int next = i + 1 < width ? tokens[row * width + i + 1] : 0;
+                // the first token of an example follows from nothing
+                boolean learnt = MarkedToken.isLearnt(next) && !MarkedToken.isBeginning(next);
+                ids.putLong(MarkedToken.id(token));
+                targets.putLong(learnt ? MarkedToken.id(next) : NOT_LEARNT);
+                end = MarkedToken.isPadding(token) ? end : i + 1;
+                if (i > 0 && MarkedToken.isBeginning(token)) {
+                    firsts.add(i);
+                }
+            }
+            rows.add(new RowLayout.Row(firsts.build().toArray(), end));
+        }
+        return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows));
+    }
+
+    /** Given ids and targets, both row-major. */
+    public static MicroBatch of(long[] ids, long[] targets, int batch) {
+        ByteBuffer idBytes = AlignedBuffers.allocate(DType.I64, ids.length);
+        idBytes.asLongBuffer().put(ids);
+        ByteBuffer targetBytes = AlignedBuffers.allocate(DType.I64, targets.length);
+        targetBytes.asLongBuffer().put(targets);
+        return new MicroBatch(idBytes, targetBytes, batch, ids.length / batch);
+    }
+
+    /**
+     * The same rows with padding behind their texts.
+     *
+     * @param ends where the padding of each row begins
+     */
+    public MicroBatch padded(int... ends) {
+        return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends));
+    }
+
+    /** The target of a position, row after row. */
+    long target(int position) {
+        return targets.getLong(targets.position() + position * Long.BYTES);
+    }
+
+    /** B x S. */
+    int positions() {
+        return batch * length;
+    }
+
+    /** Positions whose target is not {@code ignored}; fails at an id or target outside the vocabulary. */
+    long checkedTargets(int vocabulary, int ignored) {
+        long counted = 0;
+        for (int i = 0; i < positions(); i++) {
+            long target = target(i);
+            check("token id", ids.getLong(ids.position() + i * Long.BYTES), i, vocabulary);
+            if (target != ignored) {
+                check("target", target, i, vocabulary);
+                counted++;
+            }
+        }
+        return counted;
+    }
+
+    private void check(String what, long id, int position, int vocabulary) {
+        if (id < 0 || id >= vocabulary) {
+            throw new IllegalArgumentException(what + " " + id + " of sequence " + position / length + ", position "
+                    + position % length + " is outside the vocabulary of " + vocabulary);
+        }
+    }
+}

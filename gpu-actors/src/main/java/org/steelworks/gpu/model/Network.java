@@ -1,0 +1,124 @@
+package org.steelworks.gpu.model;
+
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.Kernel;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceMemory;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** The parts that every pass through a model shares. */
+final class Network implements AutoCloseable {
+    final ParameterTable table;
+    final ModelSpec spec;
+    final KernelLibrary library;
+    final DeviceMemory memory;
+    final DecoderLayer layer;
+    final Head head;
+    private final TensorScope constants = new TensorScope();
+    private final DeviceTensor dims;
+    private final RotaryTable rotary;
+    private final Kernel embeddingForward;
+    private final Kernel embeddingBackward;
+
+    Network(KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
+        this.table = table;
+        this.spec = table.spec();
+        this.library = library;
+        this.memory = library.memory();
+        this.dims = constants.own(
+                memory.integers(KernelLayout.dims(table, !DeviceFacts.multipliesBfloat16(memory.placement()))));
+        DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
+        Narrowing narrowing = new Narrowing(library, precision);
+        this.rotary = new RotaryTable(library, spec);
+        this.layer = new DecoderLayer(library, narrowing, spec, dims, eps);
+        this.head = new Head(
+                library, narrowing, spec, dims, eps, constants.own(memory.integers(narrowing.mixed() ? 1 : 0)));
+        this.embeddingForward = library.kernel("embedding_forward");
+        this.embeddingBackward = library.kernel("embedding_backward");
+    }
+
+    DeviceVectors bind(FlatVectors vectors) {
+        if (!vectors.table().vectors().equals(table.vectors())) {
+            throw new IllegalArgumentException("the flat vectors are of another model than the decoder");
+        }
+        return DeviceVectors.of(library, vectors);
+    }
+
+    DeviceTensor ids(MicroBatch batch, TensorScope scope) {
+        return scope.own(library.input(batch.ids(), DType.I64, batch.batch(), batch.length()));
+    }
+
+    DeviceTensor targets(MicroBatch batch, TensorScope scope) {
+        return scope.own(library.input(batch.targets(), DType.I64, batch.batch(), batch.length()));
+    }
+
+    /** For positions of plain text. */
+    DecoderLayer.Places places(int from, int to, TensorScope scope) {
+        return new DecoderLayer.Places(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
+    }
+
+    /** For one position of each of several sequences. */
+    DecoderLayer.Places placesAt(int[] positions, TensorScope scope) {
+        return placesAt(positions.length, positions, null, scope);
+    }
+
+    private DecoderLayer.Places placesAt(int rows, int[] positions, DeviceTensor parts, TensorScope scope) {
+        return new DecoderLayer.Places(
+                scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), parts);
+    }
+
+    /** Rows attend in parts only where that makes a difference: causal attention sees no padding behind a text. */
+    DecoderLayer.Places places(MicroBatch batch, TensorScope scope) {
+        RowLayout layout = batch.layout();
+        boolean mixes = mixesPositions();
+        DecoderLayer.Places plain = places(0, batch.length(), scope);
+        if (!layout.packed() && !(mixes && layout.padded())) {
+            return plain;
+        }
+        DeviceTensor parts = scope.own(memory.integers(layout.parts(mixes)));
+        return layout.packed()
+                ? placesAt(batch.batch(), layout.positions(), parts, scope)
+                : new DecoderLayer.Places(plain.cos(), plain.sin(), parts);
+    }
+
+    /** Whether a position's output depends on later ones of the same pass. */
+    boolean mixesPositions() {
+        return spec.feedForward().mixesPositions();
+    }
+
+    DeviceTensor embed(DeviceTensor ids, DeviceVectors weights, TensorScope scope) {
+        RowBlocks rows = weights.embedding();
+        return scope.own(embeddingForward.callWith(rows.more(), ids, rows.first(), dims));
+    }
+
+    void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors sums, boolean adding) {
+        RowBlocks rows = sums.embedding();
+        embeddingBackward
+                .callWith(rows.more(), ids, gradient, rows.first(), dims, library.mode(adding))
+                .close();
+    }
+
+    /** Output of the last layer, without a graph. */
+    DeviceTensor hidden(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
+        DecoderLayer.Places places = places(batch, scope);
+        DeviceTensor h = embed(ids(batch, scope), weights, scope);
+        for (int section = 1; section <= spec.layers(); section++) {
+            cancellation.check("layer " + (section - 1));
+            DeviceTensor next = scope.own(layer.infer(weights, section, h, places));
+            h.close();
+            h = next;
+        }
+        return h;
+    }
+
+    @Override
+    public void close() {
+        constants.close();
+    }
+}

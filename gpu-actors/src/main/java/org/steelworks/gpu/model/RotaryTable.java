@@ -1,0 +1,103 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+
+/**
+ * Cosines and sines of the rotary embedding, fp32 [positions, head size], both halves equal:
+ * angle = position x {@linkplain RotaryFrequencies frequency}. The angle is rounded to fp32 as in the
+ * original; cosine and sine are taken by {@link StrictMath}, so every machine has the same table. Grown on demand.
+ */
+final class RotaryTable {
+    private static final int GROWTH = 256;
+
+    private final KernelLibrary library;
+    private final int headSize;
+    private final float[] frequencies;
+    private final float attentionFactor;
+    private final String maxPositionsKey;
+    private final int maxPositions;
+    private ByteBuffer cos = AlignedBuffers.allocate(0);
+    private ByteBuffer sin = AlignedBuffers.allocate(0);
+    private int positions;
+
+    RotaryTable(KernelLibrary library, ModelSpec spec) {
+        this.library = library;
+        this.headSize = spec.attention().headSize();
+        this.frequencies = RotaryFrequencies.of(spec.rope(), headSize);
+        this.attentionFactor = (float) spec.rope().attentionFactor();
+        this.maxPositionsKey = spec.maxPositionsKey();
+        this.maxPositions = spec.maxPositions();
+    }
+
+    /** Cosines of positions {@code [from, to)} on the device; the caller owns the tensor. */
+    DeviceTensor cos(int from, int to) {
+        ensure(to);
+        return view(cos, from, to);
+    }
+
+    /** Sines of positions {@code [from, to)} on the device; the caller owns the tensor. */
+    DeviceTensor sin(int from, int to) {
+        ensure(to);
+        return view(sin, from, to);
+    }
+
+    /** Cosines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
+    DeviceTensor cosAt(int rows, int... at) {
+        return rowsOf(true, rows, at);
+    }
+
+    /** Sines of the positions of several rows, [rows, positions of a row, head size]; the caller owns the tensor. */
+    DeviceTensor sinAt(int rows, int... at) {
+        return rowsOf(false, rows, at);
+    }
+
+    private DeviceTensor rowsOf(boolean cosines, int count, int... at) {
+        ensure(Arrays.stream(at).max().orElse(0) + 1);
+        ByteBuffer table = cosines ? cos : sin;
+        int row = headSize * Float.BYTES;
+        ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) at.length * headSize);
+        for (int i = 0; i < at.length; i++) {
+            rows.put(i * row, table, at[i] * row, row);
+        }
+        return library.input(rows, DType.F32, count, at.length / count, headSize);
+    }
+
+    private DeviceTensor view(ByteBuffer table, int from, int to) {
+        int row = headSize * Float.BYTES;
+        ByteBuffer slice = table.slice(from * row, (to - from) * row).order(table.order());
+        return library.input(slice, DType.F32, to - from, headSize);
+    }
+
+    private void ensure(int needed) {
+        if (needed > maxPositions) {
+            throw new IllegalArgumentException(
+                    "a sequence of " + needed + " positions is longer than " + maxPositionsKey + " " + maxPositions);
+        }
+        if (needed <= positions) {
+            return;
+        }
+        int count = Math.min(maxPositions, (needed + GROWTH - 1) / GROWTH * GROWTH);
+        cos = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
+        sin = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
+        for (int k = 0; k < headSize / 2; k++) {
+            for (int position = 0; position < count; position++) {
+                float angle = position * frequencies[k];
+                put(cos, position, k, (float) StrictMath.cos(angle) * attentionFactor);
+                put(sin, position, k, (float) StrictMath.sin(angle) * attentionFactor);
+            }
+        }
+        positions = count;
+    }
+
+    private void put(ByteBuffer table, int position, int k, float value) {
+        int first = (position * headSize + k) * Float.BYTES;
+        table.putFloat(first, value);
+        table.putFloat(first + headSize / 2 * Float.BYTES, value);
+    }
+}

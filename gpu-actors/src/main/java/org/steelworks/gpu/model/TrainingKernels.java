@@ -1,0 +1,66 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+
+/** The kernels that the weights of a run depend on: those of its steps and validations, not those that only serve other ends. */
+public final class TrainingKernels {
+    private static final List<String> ALWAYS = List.of(
+            "adamw",
+            "add_into",
+            "added",
+            "attention_backward",
+            "attention_forward",
+            "copy_into",
+            "copy_like",
+            "embedding_backward",
+            "embedding_forward",
+            "head_chunk",
+            "head_gradient_rows",
+            "head_loss",
+            "head_norm",
+            "head_norm_backward",
+            "head_weights",
+            "leaf",
+            "narrow",
+            "words_as_bf16",
+            "zero_sum");
+
+    private TrainingKernels() {}
+
+    /**
+     * By name; what they call belongs to them.
+     *
+     * @param objective null for plain text
+     */
+    public static List<String> of(ModelSpec model, ObjectiveSpec objective) {
+        List<String> kernels = new ArrayList<>(ALWAYS);
+        kernels.addAll(
+                DecoderLayer.dense(model)
+                        ? List.of("dense_forward", "dense_backward")
+                        : List.of("mixture_matrices", "mixture_forward", "mixture_backward"));
+        if (objective != null) {
+            kernels.addAll(
+                    switch (objective.kind()) {
+                        case DPO -> List.of("apart_forward", "apart_backward", "head_seen", "head_weighted");
+                        // its answers are written by the kernels that generate
+                        case GRPO ->
+                            List.of(
+                                    "head_seen",
+                                    "head_weighted",
+                                    "copy_positions",
+                                    "head_logits",
+                                    "last_rows",
+                                    "layer_cached");
+                        default -> List.of("apart_forward", "apart_backward");
+                    });
+        }
+        if (objective != null && objective.kind() == RunKind.SFT && Head.skipsUnlearnt(model)) {
+            kernels.addAll(List.of("take_rows", "take_rows_backward"));
+        }
+        return kernels;
+    }
+}

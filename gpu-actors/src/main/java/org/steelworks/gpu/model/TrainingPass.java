@@ -1,0 +1,144 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** Forward and backward of one micro-batch; owns every tensor it makes, but not the views it is given. */
+final class TrainingPass implements AutoCloseable {
+    /** What the backward pass needs of a layer: its input alone, or a trace that is kept. */
+    private record Kept(DeviceTensor input, DecoderLayer.Trace trace) {}
+
+    private final Network network;
+    private final TensorScope scope = new TensorScope();
+    private final Deque<Kept> kept = new ArrayDeque<>();
+    private final int recomputeLayers;
+    private final GradientTarget target;
+    private final Cancellation cancellation;
+    private final DeviceVectors weights;
+
+    TrainingPass(
+            Network network,
+            DeviceVectors weights,
+            GradientTarget target,
+            int recomputeLayers,
+            Cancellation cancellation) {
+        this.network = network;
+        this.recomputeLayers = recomputeLayers;
+        this.target = target;
+        this.cancellation = cancellation;
+        this.weights = weights;
+    }
+
+    /** What the head makes of the last layer's output. */
+    private interface Top {
+        Ended end(DeviceTensor h, DeviceTensor targets);
+    }
+
+    /** Loss of a pass, and the gradient of the head's input. */
+    private record Ended(MicroBatchLoss loss, DeviceTensor gradient) {}
+
+    MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
+        long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
+        return run(batch, listener, (h, wanted) -> {
+            Head.Pass pass = new Head.Pass(weights, h, wanted, loss, cancellation);
+            double rowFactor = loss.rowFactor(targets, target.factor());
+            boolean skips =
+                    loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0 && Head.skipsUnlearnt(network.spec);
+            Head.Result result = skips
+                    ? network.head.forwardBackwardOfLearnt(pass, batch, rowFactor, target.sums(), target.adding())
+                    : network.head.forwardBackward(pass, rowFactor, target.sums(), target.adding());
+            double value = loss.value(result.lossSum(), targets);
+            return new Ended(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
+        });
+    }
+
+    /** The same for a loss of any function of what the model thinks of the targets. */
+    MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
+        batch.checkedTargets(network.spec.vocabSize(), MicroBatch.NOT_LEARNT);
+        return run(batch, listener, (h, wanted) -> {
+            Head.Pass pass = new Head.Pass(weights, h, wanted, CausalLmLoss.plain(MicroBatch.NOT_LEARNT), cancellation);
+            Head.Weighed result =
+                    network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.adding());
+            TokenObjective.Weighed weighed = result.loss();
+            return new Ended(
+                    new MicroBatchLoss(weighed.loss(), weighed.loss(), weighed.counted(), weighed.figures()),
+                    result.gradient());
+        });
+    }
+
+    private MicroBatchLoss run(MicroBatch batch, SectionListener listener, Top top) {
+        DecoderLayer.Places places = network.places(batch, scope);
+        DeviceTensor ids = network.ids(batch, scope);
+        DeviceTensor h = forward(ids, places, listener);
+        begin(network.spec.layers() + 1, listener);
+        Ended ended = top.end(h, network.targets(batch, scope));
+        DeviceTensor gradient = scope.own(ended.gradient());
+        h.close();
+        listener.onGradient(network.spec.layers() + 1);
+        gradient = backward(gradient, places, listener);
+        cancellation.check("gradient of the embedding");
+        boolean headWrote = network.spec.tied();
+        network.embedBackward(ids, gradient, target.sums(), target.adding() || headWrote);
+        listener.onGradient(0);
+        return ended.loss();
+    }
+
+    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.Places places, SectionListener listener) {
+        begin(0, listener);
+        DeviceTensor h = network.embed(ids, weights, scope);
+        for (int section = 1; section <= network.spec.layers(); section++) {
+            cancellation.check("layer " + (section - 1));
+            begin(section, listener);
+            if (section <= recomputeLayers) {
+                kept.push(new Kept(h, null));
+                h = scope.own(network.layer.infer(weights, section, h, places));
+            } else {
+                DecoderLayer.Trace trace = network.layer.trace(weights, section, h, places);
+                kept.push(new Kept(null, trace));
+                h = scope.own(trace.out());
+            }
+        }
+        return h;
+    }
+
+    /** A section's weights are read from here on. */
+    private void begin(int section, SectionListener listener) {
+        listener.beforeForward(section);
+        weights.load(section);
+    }
+
+    private DeviceTensor backward(DeviceTensor head, DecoderLayer.Places places, SectionListener listener) {
+        DeviceTensor gradient = head;
+        for (int section = network.spec.layers(); section >= 1; section--) {
+            cancellation.check("gradient of layer " + (section - 1));
+            Kept layer = kept.pop();
+            DecoderLayer.Trace trace =
+                    layer.trace != null ? layer.trace : network.layer.trace(weights, section, layer.input, places);
+            try (trace) {
+                if (layer.trace == null) {
+                    trace.out().close();
+                }
+                DeviceTensor next = scope.own(network.layer.backward(
+                        trace, gradient, weights, target.sums(), section, places, target.adding()));
+                gradient.close();
+                gradient = next;
+            }
+            listener.onGradient(section);
+        }
+        return gradient;
+    }
+
+    @Override
+    public void close() {
+        for (Kept layer : kept) {
+            if (layer.trace != null) {
+                layer.trace.close();
+            }
+        }
+        scope.close();
+    }
+}

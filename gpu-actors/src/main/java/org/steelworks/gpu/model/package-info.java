@@ -1,0 +1,2 @@
+/** The forward and backward pass of the decoder. */
+package org.steelworks.gpu.model;

@@ -1,0 +1,2 @@
+/** The optimizer and the learning rate schedule. */
+package org.steelworks.gpu.optim;

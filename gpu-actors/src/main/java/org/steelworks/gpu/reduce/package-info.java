@@ -1,0 +1,2 @@
+/** Sums gradients in a fixed order. */
+package org.steelworks.gpu.reduce;

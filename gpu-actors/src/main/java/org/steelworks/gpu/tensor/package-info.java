@@ -1,0 +1,2 @@
+/** Tensors on the host and on a device. */
+package org.steelworks.gpu.tensor;

@@ -1,0 +1,284 @@
+package org.steelworks.gpu.train;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.AnswerDigest;
+import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.RewardFunction.Judged;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.gpu.generate.BatchGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.objective.Advantages;
+import org.steelworks.gpu.objective.GrpoLoss;
+import org.steelworks.gpu.objective.GrpoLoss.Figure;
+
+/**
+ * Prompts, to which the model writes answers and learns from what they are worth. The answers to a prompt depend on the weights, the
+ * run's seed and the sample's number, so whoever computes the leaf writes the same. Device thread only.
+ *
+ * @param reference the weights that the run began with; null where the distance from them has no weight
+ * @param listener told of answers and of progress
+ */
+record GrpoWork(
+        SteelDecoder decoder,
+        RunSetup setup,
+        RewardFunction judge,
+        Supplier<DeviceVectors> reference,
+        AnswerListener listener)
+        implements LeafWork {
+
+    /** An answer while it is written. */
+    private static final class Written implements WritingListener {
+        private final List<Integer> ids = new ArrayList<>();
+        private boolean ended;
+        private RuntimeException failure;
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            ids.add(token.id());
+            return true;
+        }
+
+        @Override
+        public void onEnd(Completion.End how) {
+            ended = how == Completion.End.STOP_TOKEN;
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            failure = cause;
+        }
+
+        int[] tokens() {
+            return ids.stream().mapToInt(Integer::intValue).toArray();
+        }
+
+        RewardFunction.Answer answer() {
+            return new RewardFunction.Answer(tokens(), ended);
+        }
+    }
+
+    @Override
+    public MicroBatchLoss run(
+            long firstSample,
+            int[] samples,
+            DeviceVectors weights,
+            GradientTarget target,
+            SectionListener sections,
+            BooleanSupplier givenUp) {
+        BooleanSupplier cancelled = watched(givenUp);
+        int prompts = setup.train().microBatch();
+        int length = samples.length / prompts;
+        MicroBatchLoss all = null;
+        for (int i = 0; i < prompts; i++) {
+            int[] sample = Arrays.copyOfRange(samples, i * length, (i + 1) * length);
+            boolean last = i == prompts - 1;
+            MicroBatchLoss one = prompt(
+                    firstSample + i,
+                    sample,
+                    weights,
+                    new GradientTarget(target.sums(), target.adding() || i > 0, target.factor()),
+                    last ? sections : new Silent(sections),
+                    cancelled);
+            all = all == null ? one : all.plus(one);
+        }
+        return all;
+    }
+
+    /** Whoever computes asks all the time whether to go on: each time the work has gone on. */
+    private BooleanSupplier watched(BooleanSupplier cancelled) {
+        return () -> {
+            DeviceProgress.advance();
+            return cancelled.getAsBoolean();
+        };
+    }
+
+    /**
+     * Mean reward of the most likely answers to some prompts.
+     *
+     * @param samples of a micro-batch, one after another
+     * @param weights loaded
+     */
+    double reward(int[] samples, DeviceVectors weights, BooleanSupplier givenUp) {
+        BooleanSupplier cancelled = watched(givenUp);
+        int prompts = setup.train().microBatch();
+        int length = samples.length / prompts;
+        double sum = 0;
+        for (int i = 0; i < prompts; i++) {
+            int[] sample = Arrays.copyOfRange(samples, i * length, (i + 1) * length);
+            int[] prompt = PromptSample.prompt(sample);
+            List<Written> written = write(prompt, List.of(Sampling.GREEDY), weights, cancelled);
+            sum += judge(prompt, PromptSample.row(sample), written, cancelled)
+                    .get(0)
+                    .reward();
+        }
+        return sum / prompts;
+    }
+
+    private List<Judged> judge(int[] prompt, String row, List<Written> written, BooleanSupplier cancelled) {
+        return judge.judge(prompt, row, written.stream().map(Written::answer).toList(), () -> {
+            if (cancelled.getAsBoolean()) {
+                throw new ComputeCancelled("the rewards of a prompt");
+            }
+        });
+    }
+
+    /** Passes on what must be waited for, and tells of no gradient: it is not whole yet. */
+    private record Silent(SectionListener listener) implements SectionListener {
+        @Override
+        public void onGradient(int section) {}
+
+        @Override
+        public void beforeForward(int section) {
+            listener.beforeForward(section);
+        }
+    }
+
+    private MicroBatchLoss prompt(
+            long number,
+            int[] sample,
+            DeviceVectors weights,
+            GradientTarget target,
+            SectionListener sections,
+            BooleanSupplier cancelled) {
+        for (int section = 0; section < setup.model().layers() + 2; section++) {
+            sections.beforeForward(section);
+            weights.load(section);
+        }
+        int[] prompt = PromptSample.prompt(sample);
+        List<Written> written = write(prompt, draws(number), weights, cancelled);
+        List<Judged> judged = judge(prompt, PromptSample.row(sample), written, cancelled);
+        double[] rewards = judged.stream().mapToDouble(Judged::reward).toArray();
+        ObjectiveSpec.Grpo settings = setup.objective().grpo();
+        double[] advantages = Advantages.of(rewards, settings.scaled());
+        MicroBatch rows = rows(prompt, written);
+        float[] before = reference == null
+                ? null
+                : decoder.seen(rows, reference.get(), cancelled).logProbs();
+        MicroBatchLoss loss = decoder.forwardBackward(
+                rows,
+                weights,
+                new GrpoLoss(settings, advantages, null, before),
+                target,
+                setup.train().recomputeLayers(),
+                sections,
+                cancelled);
+        count(loss.figures(), rewards, judged);
+        double[] digest =
+                AnswerDigest.words(number, written.stream().map(Written::tokens).toList(), rewards);
+        System.arraycopy(digest, 0, loss.figures(), Figure.DIGEST.ordinal(), digest.length);
+        listener.answered(
+                answered(number, judge.prompt(prompt, PromptSample.row(sample)), written, judged, advantages));
+        return loss;
+    }
+
+    private AnsweredPrompt answered(
+            long number, String prompt, List<Written> written, List<Judged> judged, double[] advantages) {
+        List<AnsweredPrompt.Scored> answers = new ArrayList<>();
+        for (int i = 0; i < judged.size(); i++) {
+            Judged one = judged.get(i);
+            answers.add(new AnsweredPrompt.Scored(
+                    one.text(), written.get(i).ids.size(), one.verdict(), one.reward(), advantages[i]));
+        }
+        return new AnsweredPrompt(number / setup.train().globalBatch() + 1, number, prompt, answers);
+    }
+
+    /** How the answers to a prompt are drawn. */
+    private List<Sampling> draws(long number) {
+        ObjectiveSpec.Grpo settings = setup.objective().grpo();
+        List<Sampling> draws = new ArrayList<>();
+        for (int g = 0; g < settings.completions(); g++) {
+            draws.add(new Sampling(settings.temperature(), 0, settings.topP(), 1, seed(number, g)));
+        }
+        return draws;
+    }
+
+    private List<Written> write(int[] prompt, List<Sampling> draws, DeviceVectors weights, BooleanSupplier cancelled) {
+        int most = setup.objective().grpo().newTokens();
+        Set<Integer> ends = judge.ends();
+        List<Written> written = new ArrayList<>();
+        try (BatchGenerator generator = new BatchGenerator(decoder, weights, draws.size(), 0)) {
+            for (Sampling sampling : draws) {
+                Written one = new Written();
+                written.add(one);
+                generator.begin(prompt, new Generator.Request(most, sampling, ends), one, cancelled);
+            }
+            while (generator.open() > 0) {
+                generator.advance();
+            }
+        }
+        written.stream()
+                .map(one -> Optional.ofNullable(one.failure))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .ifPresent(failure -> {
+                    throw failure;
+                });
+        return written;
+    }
+
+    /** Of the draws of one answer: another one for each answer of each sample. */
+    private long seed(long number, int answer) {
+        long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + number;
+        mixed = (mixed ^ mixed >>> 31) * 0xbf58476d1ce4e5b9L + answer;
+        return (mixed ^ mixed >>> 29) * 0x94d049bb133111ebL;
+    }
+
+    private static MicroBatch rows(int[] prompt, List<Written> written) {
+        int longest = written.stream().mapToInt(one -> one.ids.size()).max().orElse(0);
+        int width = prompt.length + longest + 1;
+        int[] rows = new int[written.size() * width];
+        Arrays.fill(rows, MarkedToken.padding(0));
+        for (int row = 0; row < written.size(); row++) {
+            int at = row * width;
+            System.arraycopy(prompt, 0, rows, at, prompt.length);
+            at += prompt.length;
+            for (int id : written.get(row).tokens()) {
+                rows[at++] = MarkedToken.learnt(id);
+            }
+        }
+        return MicroBatch.ofRows(rows, written.size());
+    }
+
+    private static void count(double[] figures, double[] rewards, List<Judged> judged) {
+        double mean = Arrays.stream(rewards).average().orElse(0);
+        double squares = Arrays.stream(rewards)
+                .map(reward -> (reward - mean) * (reward - mean))
+                .sum();
+        figures[Figure.PROMPTS.ordinal()] = 1;
+        figures[Figure.ANSWERS.ordinal()] = rewards.length;
+        figures[Figure.REWARD.ordinal()] = Arrays.stream(rewards).sum();
+        figures[Figure.REWARD_STD.ordinal()] = Math.sqrt(squares / Math.max(1, rewards.length - 1));
+        figures[Figure.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
+        for (int i = 0; i < judged.size(); i++) {
+            Figure verdict =
+                    switch (judged.get(i).verdict()) {
+                        case RIGHT -> Figure.RIGHT;
+                        case WRONG -> Figure.WRONG;
+                        case NO_ANSWER -> Figure.NO_ANSWER;
+                        case CUT_OFF -> Figure.CUT_OFF;
+                    };
+            figures[verdict.ordinal()]++;
+        }
+    }
+}

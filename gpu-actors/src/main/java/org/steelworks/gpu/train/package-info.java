@@ -1,0 +1,2 @@
+/** Computes the gradient of one leaf. */
+package org.steelworks.gpu.train;

@@ -1,0 +1,221 @@
+package org.steelworks.gpu.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterPiece;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.FlatVectors;
+
+/**
+ * Logits and gradients of small models of every family against transformers; {@code tools/make_family_cases.py} writes the
+ * cases. Differences are relative to a tensor's largest element. Each case records the error of transformers itself against
+ * fp64, for each precision. The bound is ten times that error in fp32 and four times in bf16-mixed, where it is far larger.
+ */
+class ModelFamiliesGoldenTest {
+    private static final String FOLDER = System.getProperty("steel.families", "families");
+    private static final int ROWS = 2;
+    private static final int LENGTH = 12;
+    private static final int SAMPLES = 24;
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldComputeWhatTransformersComputes(TrainSpec.Precision precision) {
+        Map<String, HostTensor> expected = GoldenFiles.tensors(FOLDER + "/expected.safetensors");
+        JsonNode cases = GoldenFiles.json(FOLDER + "/cases.json");
+        assertThat(cases).isNotEmpty();
+        OnDevice.run(library -> {
+            for (Map.Entry<String, JsonNode> one : cases.properties()) {
+                ModelSpec spec =
+                        ModelConfigReader.read(one.getValue().get("config").toString(), one.getKey());
+                float[] numbers = GoldenFiles.floats(expected.get(one.getKey()));
+                new Case(one.getKey(), ParameterTable.of(spec), one.getValue(), numbers, precision).check(library);
+                // the cut of an embedding above 2 GiB, here into blocks of two rows
+                ParameterTable cut = ParameterTable.of(spec, 4L * spec.hiddenSize());
+                assertThat(cut.pieces()).hasSizeGreaterThan(cut.parameters().size());
+                new Case(one.getKey() + " in blocks", cut, one.getValue(), numbers, precision).check(library);
+            }
+        });
+    }
+
+    private static long crc(String text) {
+        CRC32 crc = new CRC32();
+        crc.update(text.getBytes(StandardCharsets.UTF_8));
+        return crc.getValue();
+    }
+
+    private static float[] floats(ByteBuffer bytes) {
+        float[] values = new float[bytes.remaining() / Float.BYTES];
+        bytes.asFloatBuffer().get(values);
+        return values;
+    }
+
+    private static final class Case {
+        private final String name;
+        private final float[] expected;
+        private final TrainSpec.Precision precision;
+        private final ParameterTable table;
+        private final List<Parameter> byName;
+        private final int[] ids;
+        private final int vocabulary;
+        private final double bound;
+
+        Case(String name, ParameterTable table, JsonNode golden, float[] expected, TrainSpec.Precision precision) {
+            this.name = name;
+            this.expected = expected;
+            this.precision = precision;
+            this.table = table;
+            this.byName = table.parameters().stream()
+                    .sorted(Comparator.comparing(Parameter::name))
+                    .toList();
+            this.ids = GoldenFiles.ints(golden.get("ids"));
+            this.vocabulary = table.spec().vocabSize();
+            this.bound = golden.get("error").get(precision.key()).asDouble()
+                    * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
+            String names = byName.stream().map(Parameter::name).collect(Collectors.joining(" "));
+            assertThat(crc(names))
+                    .as("%s has the parameters %s", name, names)
+                    .isEqualTo(golden.get("parameters").asLong());
+        }
+
+        void check(KernelLibrary library) {
+            FlatVectors weights = weights();
+            try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
+                    DeviceVectors bound = decoder.bind(weights)) {
+                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
+                long[] longs = Arrays.stream(ids).asLongStream().toArray();
+                decoder.logits(MicroBatch.of(longs, longs, ROWS), bound, logits, () -> false);
+                checkLogits("logits", floats(logits), 0);
+                checkCached(decoder, bound);
+                FlatVectors plain = gradient(decoder, weights, ROWS, 0);
+                checkGradient("gradient", plain);
+                checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
+                assertThat(gradient(decoder, weights, ROWS, table.spec().layers())
+                                .buffers())
+                        .as("%s: recomputed gradient", name)
+                        .isEqualTo(plain.buffers());
+            }
+        }
+
+        /** As {@code weights} in the script. */
+        private FlatVectors weights() {
+            FlatVectors weights = FlatVectors.zeros(table);
+            int state = 0;
+            for (ParameterPiece piece : table.pieces()) {
+                state = piece.first() == 0 ? (int) crc(piece.parameter().name()) : state;
+                float mean = piece.parameter().name().endsWith("norm.weight") ? 1 : 0;
+                FloatBuffer values = weights.bytes(piece).asFloatBuffer();
+                while (values.hasRemaining()) {
+                    state = state * 1664525 + 1013904223;
+                    values.put((state >>> 16) * 0x1p-17f - 0.25f + mean);
+                }
+            }
+            return weights;
+        }
+
+        private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recompute) {
+            int[] tokens = IntStream.range(0, ids.length)
+                    .map(i -> i % LENGTH == 0
+                            ? MarkedToken.beginning(MarkedToken.read(ids[i]))
+                            : MarkedToken.learnt(ids[i]))
+                    .toArray();
+            FlatVectors gradient = FlatVectors.zeros(table);
+            decoder.forwardBackward(
+                    MicroBatch.ofRows(tokens, rows),
+                    weights,
+                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    gradient,
+                    recompute,
+                    SectionListener.NONE,
+                    () -> false);
+            return gradient;
+        }
+
+        /** A prompt in two pieces, then one token of two sequences at different positions. */
+        private void checkCached(SteelDecoder decoder, DeviceVectors weights) {
+            ByteBuffer one = AlignedBuffers.allocate(DType.F32, vocabulary);
+            ByteBuffer three = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
+            try (KvCache first = decoder.cache(LENGTH);
+                    KvCache second = decoder.cache(LENGTH)) {
+                decoder.read(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
+                        .close();
+                try (DeviceTensor h = decoder.read(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
+                    decoder.logitsBehind(h, weights, one, () -> false);
+                }
+                decoder.read(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
+                        .close();
+                decoder.step(
+                        new int[] {ids[11], ids[LENGTH + 7]}, weights, List.of(first, second), 3, three, () -> false);
+            }
+            checkLogits("logits after a prompt", floats(one), 10);
+            checkLogits("logits of a step", Arrays.copyOfRange(floats(three), 0, vocabulary), 11);
+            checkLogits(
+                    "logits of a step's second row",
+                    Arrays.copyOfRange(floats(three), vocabulary, 2 * vocabulary),
+                    LENGTH + 7);
+        }
+
+        private void checkLogits(String what, float[] found, int firstPosition) {
+            double largest = IntStream.range(0, ids.length * vocabulary)
+                    .mapToDouble(i -> Math.abs(expected[i]))
+                    .max()
+                    .orElseThrow();
+            double difference = IntStream.range(0, found.length)
+                    .mapToDouble(i -> Math.abs(found[i] - expected[firstPosition * vocabulary + i]))
+                    .max()
+                    .orElseThrow();
+            assertThat(difference / largest).as("%s: %s", name, what).isLessThanOrEqualTo(bound);
+        }
+
+        /** After the logits, each parameter has its gradient's norm, its largest magnitude, and its samples. */
+        private void checkGradient(String what, FlatVectors gradient) {
+            FloatBuffer golden = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
+            for (Parameter parameter : byName) {
+                float[] found = new float[(int) parameter.length()];
+                table.pieces().stream()
+                        .filter(piece -> piece.parameter().equals(parameter))
+                        .forEach(piece -> gradient.bytes(piece).asFloatBuffer().get(found, (int) piece.first(), (int)
+                                piece.length()));
+                double norm = Math.sqrt(IntStream.range(0, found.length)
+                        .mapToDouble(i -> (double) found[i] * found[i])
+                        .sum());
+                double difference = Math.abs(norm / golden.get() - 1);
+                float largest = golden.get();
+                int count = Math.min(SAMPLES, found.length);
+                for (int i = 0; i < count; i++) {
+                    float sample = found[i * (found.length - 1) / Math.max(1, count - 1)];
+                    difference = Math.max(difference, Math.abs(sample - golden.get()) / largest);
+                }
+                assertThat(difference)
+                        .as("%s: %s of %s", name, what, parameter.name())
+                        .isLessThanOrEqualTo(bound);
+            }
+            assertThat(golden.remaining()).isZero();
+        }
+    }
+}

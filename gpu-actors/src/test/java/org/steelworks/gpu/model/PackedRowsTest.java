@@ -1,0 +1,147 @@
+package org.steelworks.gpu.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.nio.FloatBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** Examples that share rows give what each gives in a row of its own. */
+class PackedRowsTest {
+    private static final int WIDTH = 48;
+    private static final CausalLmLoss SUM =
+            new CausalLmLoss(MicroBatch.NOT_LEARNT, TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
+
+    private static int[] example(int length, SplittableRandom random) {
+        int[] tokens = IntStream.range(0, length)
+                .map(i -> i < 3 ? MarkedToken.read(random.nextInt(500)) : MarkedToken.learnt(random.nextInt(500)))
+                .toArray();
+        tokens[0] = MarkedToken.beginning(tokens[0]);
+        return tokens;
+    }
+
+    private static int[] row(List<int[]> examples) {
+        int[] row = new int[WIDTH];
+        Arrays.fill(row, MarkedToken.padding(7));
+        int at = 0;
+        for (int[] example : examples) {
+            System.arraycopy(example, 0, row, at, example.length);
+            at += example.length;
+        }
+        return row;
+    }
+
+    private static int[] joined(int[]... rows) {
+        return Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray();
+    }
+
+    private static MicroBatchLoss learn(SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
+        return decoder.forwardBackward(
+                batch, TinyModels.weights(variant), SUM, gradient, 0, SectionListener.NONE, () -> false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"raw_raw", "raw_raw_gqa2", "softmoe_v1_raw"})
+    void shouldGiveTheLossAndGradientsOfTheSameExamplesOneByOne(String variant) {
+        SplittableRandom random = new SplittableRandom(22);
+        int[][] examples = IntStream.of(11, 20, 9, 30, 5)
+                .mapToObj(length -> example(length, random))
+                .toArray(int[][]::new);
+        MicroBatch packed = MicroBatch.ofRows(
+                joined(
+                        row(List.of(examples).subList(0, 3)),
+                        row(List.of(examples).subList(3, 5))),
+                2);
+
+        OnDevice.run(library -> {
+            FlatVectors together = FlatVectors.zeros(TinyModels.table(variant));
+            FlatVectors alone = FlatVectors.zeros(together.table());
+            float[][] sums = new float[alone.buffers().size()][];
+            try (SteelDecoder decoder = new SteelDecoder(library, together.table(), TrainSpec.Precision.FP32)) {
+                MicroBatchLoss found = learn(decoder, variant, packed, together);
+                double loss = 0;
+                long targets = 0;
+                for (int[] example : examples) {
+                    MicroBatchLoss one = learn(decoder, variant, MicroBatch.ofRows(row(List.of(example)), 1), alone);
+                    loss += one.sum();
+                    targets += one.targets();
+                    for (int i = 0; i < sums.length; i++) {
+                        sums[i] = plus(sums[i], alone.buffers().get(i).asFloatBuffer());
+                    }
+                }
+                assertThat(found.targets()).isEqualTo(targets).isEqualTo(75 - 5 * 3);
+                assertThat(found.sum()).isCloseTo(loss, within(1e-4 * loss));
+                for (int i = 0; i < sums.length; i++) {
+                    FloatBuffer values = together.buffers().get(i).asFloatBuffer();
+                    double most = IntStream.range(0, sums[i].length)
+                            .mapToDouble(k -> Math.abs(values.get(k)))
+                            .max()
+                            .orElse(0);
+                    for (int k = 0; k < sums[i].length; k++) {
+                        assertThat(values.get(k)).isCloseTo(sums[i][k], within((float) (1e-5 * most)));
+                    }
+                }
+            }
+        });
+    }
+
+    private static float[] plus(float[] sums, FloatBuffer more) {
+        float[] result = new float[more.remaining()];
+        for (int i = 0; i < result.length; i++) {
+            result[i] = more.get(i) + (sums == null ? 0 : sums[i]);
+        }
+        return result;
+    }
+
+    @Test
+    void shouldSayWhatAttendsToWhat() {
+        SplittableRandom random = new SplittableRandom(1);
+        int[] packed = row(List.of(example(11, random), example(20, random)));
+        int[] single = row(List.of(example(6, random)));
+        RowLayout layout = MicroBatch.ofRows(joined(packed, single), 2).layout();
+
+        assertThat(layout.length()).isEqualTo(32);
+        assertThat(layout.packed()).isTrue();
+        assertThat(layout.parts(false)).containsExactly(0, 0, 11, 0, 11, 0, 11, 31, 11, 31, 1, 0, 6, 0, 6);
+        assertThat(layout.parts(true)).endsWith(1, 0, 6, 0, 6, 1, 6, 32, 0, 6);
+        assertThat(Arrays.copyOfRange(layout.positions(), 9, 13)).containsExactly(9, 10, 0, 1);
+        assertThat(Arrays.copyOfRange(layout.positions(), 30, 40)).containsExactly(19, 20, 0, 1, 2, 3, 4, 5, 6, 7);
+    }
+
+    /** So that its bits are those of plain text, and its speed, too. */
+    @Test
+    void shouldAttendInPartsOnlyWhereItMakesADifference() {
+        SplittableRandom random = new SplittableRandom(2);
+        MicroBatch padded = MicroBatch.ofRows(row(List.of(example(13, random))), 1);
+        MicroBatch packed = MicroBatch.ofRows(row(List.of(example(13, random), example(9, random))), 1);
+        MicroBatch full = MicroBatch.ofRows(example(16, random), 1);
+
+        OnDevice.run(library -> {
+            assertThat(inParts(library, "raw_raw", padded)).isFalse();
+            assertThat(inParts(library, "raw_raw", packed)).isTrue();
+            assertThat(inParts(library, "softmoe_v3_senet", padded)).isTrue();
+            assertThat(inParts(library, "softmoe_v3_senet", full)).isFalse();
+        });
+    }
+
+    private static boolean inParts(KernelLibrary library, String variant, MicroBatch batch) {
+        try (Network network = new Network(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
+                TensorScope scope = new TensorScope()) {
+            return network.places(batch, scope).parts() != null;
+        }
+    }
+}

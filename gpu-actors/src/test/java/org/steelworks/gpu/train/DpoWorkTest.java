@@ -1,0 +1,108 @@
+package org.steelworks.gpu.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.util.Arrays;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.tensor.FlatVectors;
+
+/** Three pairs of PyTorch's, whose reference is kept beside them or asked in each step. */
+class DpoWorkTest {
+    private static final int PAIRS = 3;
+    private static final ObjectiveSpec.Dpo DPO = new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false);
+
+    private final Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/dpo.safetensors");
+    private final double expected =
+            GoldenFiles.json("tuning/dpo.json").path("loss").asDouble();
+
+    private int[] row(int row) {
+        long[] ids = GoldenFiles.longs(golden.get("input_ids"));
+        long[] labels = GoldenFiles.longs(golden.get("labels"));
+        long[] mask = GoldenFiles.longs(golden.get("attention_mask"));
+        int length = ids.length / (2 * PAIRS);
+        return IntStream.range(row * length, (row + 1) * length)
+                .map(i -> mask[i] == 0
+                        ? MarkedToken.padding((int) ids[i])
+                        : labels[i] < 0 ? MarkedToken.read((int) ids[i]) : MarkedToken.learnt((int) ids[i]))
+                .toArray();
+    }
+
+    private int[] samples(boolean kept) {
+        float[] reference = GoldenFiles.floats(golden.get("reference_logps"));
+        return IntStream.range(0, PAIRS)
+                .mapToObj(pair -> {
+                    int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
+                    if (kept) {
+                        PairSample.keep(sample, reference[pair], reference[pair + PAIRS]);
+                    }
+                    return sample;
+                })
+                .flatMapToInt(Arrays::stream)
+                .toArray();
+    }
+
+    private static RunSetup setup() {
+        TrainSpec train = ApartDeviceTest.setup("raw_raw", TrainSpec.Precision.FP32)
+                .train()
+                .withBatch(PAIRS, PAIRS);
+        return new RunSetup(
+                new RunId("pairs"),
+                GoldenFiles.spec("raw_raw"),
+                train,
+                40,
+                "",
+                "",
+                1,
+                0,
+                new ObjectiveSpec(RunKind.DPO, PairSample.length(40), DPO, null));
+    }
+
+    @Test
+    void shouldGiveTheSameLossWhetherTheReferenceIsKeptOrAsked() {
+        OnDevice.run(library -> {
+            FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
+            try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
+                    DeviceVectors policy = decoder.bind(
+                            FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
+                    DeviceVectors start = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors sums = decoder.mirror(gradient)) {
+                DpoWork asking = new DpoWork(decoder, setup(), () -> start);
+                DpoWork knowing = new DpoWork(decoder, setup(), null);
+
+                assertThat(asking.loss(samples(false), policy, () -> false)).isCloseTo(expected, within(1e-5));
+                assertThat(knowing.loss(samples(true), policy, () -> false)).isCloseTo(expected, within(1e-5));
+                assertThat(asking.loss(samples(false), start, () -> false))
+                        .as("of the start itself")
+                        .isCloseTo(Math.log(2), within(1e-12));
+                double learnt = asking.run(
+                                        0,
+                                        samples(false),
+                                        policy,
+                                        new GradientTarget(sums, false, 1),
+                                        SectionListener.NONE,
+                                        () -> false)
+                                .sum()
+                        / PAIRS;
+                assertThat(learnt).isCloseTo(expected, within(1e-5));
+            }
+        });
+    }
+}

@@ -1,0 +1,152 @@
+package org.steelworks.ops.admin.doctor;
+
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.channels.DatagramChannel;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.time.Duration;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+
+/** Goes to a control node as a node does, up to the point where it would begin to speak. Blocks. */
+final class ControlProbe {
+    private static final String PROTOCOL = "TLSv1.3";
+
+    /** What Java says where the other end told why it broke off, and that was a certificate or its authority. */
+    private static final String REFUSED = "Received fatal alert: .*(certificate|unknown_ca).*";
+
+    private final SSLContext keys;
+    private final Duration patience;
+    private final Duration refusal;
+
+    /**
+     * @param patience for a connection, and as long again for its encryption
+     * @param refusal how long a control node may take to refuse this machine's certificate
+     */
+    ControlProbe(SSLContext keys, Duration patience, Duration refusal) {
+        this.keys = keys;
+        this.patience = patience;
+        this.refusal = refusal;
+    }
+
+    ControlTry reach(String host, int port) {
+        InetSocketAddress address;
+        try {
+            address = new InetSocketAddress(InetAddress.getByName(host), port);
+        } catch (UnknownHostException e) {
+            return new ControlTry("", host, port, Reach.NO_ADDRESS, "");
+        }
+        String from = from(address);
+        try (Socket socket = new ReadingOn()) {
+            socket.connect(address, (int) patience.toMillis());
+            return secured(socket, new ControlTry(from, host, port, Reach.LET_IN, ""));
+        } catch (SocketTimeoutException e) {
+            return new ControlTry(from, host, port, Reach.SILENT, "waited " + patience.toSeconds() + " s");
+        } catch (ConnectException e) {
+            boolean refused = String.valueOf(e.getMessage()).contains("refused");
+            return new ControlTry(from, host, port, refused ? Reach.NOTHING_LISTENS : Reach.NO_WAY, e.getMessage());
+        } catch (IOException e) {
+            return new ControlTry(from, host, port, Reach.NO_WAY, e.getMessage());
+        }
+    }
+
+    /** A node that refuses a certificate may close while the handshake is still being sent: what is read then tells why. */
+    private static final class ReadingOn extends Socket {
+        @Override
+        public OutputStream getOutputStream() throws IOException {
+            return new FilterOutputStream(super.getOutputStream()) {
+                @Override
+                public void write(byte[] bytes, int from, int length) throws IOException {
+                    try {
+                        out.write(bytes, from, length);
+                    } catch (SocketException closed) {
+                        // the next read finds the other end's last words, or that it has closed
+                    }
+                }
+            };
+        }
+    }
+
+    /** Address of this machine from which it would go there; sends nothing. */
+    private static String from(InetSocketAddress to) {
+        try (DatagramChannel way = DatagramChannel.open()) {
+            way.connect(to);
+            return ((InetSocketAddress) way.getLocalAddress()).getAddress().getHostAddress();
+        } catch (IOException e) {
+            return "this machine";
+        }
+    }
+
+    private ControlTry secured(Socket socket, ControlTry reached) {
+        try (SSLSocket secured =
+                (SSLSocket) keys.getSocketFactory().createSocket(socket, reached.host(), reached.port(), true)) {
+            SSLParameters parameters = secured.getSSLParameters();
+            parameters.setProtocols(new String[] {PROTOCOL});
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            secured.setSSLParameters(parameters);
+            secured.setSoTimeout((int) patience.toMillis());
+            try {
+                secured.startHandshake();
+            } catch (IOException e) {
+                return with(reached, why(e), text(e));
+            }
+            return letIn(secured, reached);
+        } catch (IOException e) {
+            return with(reached, Reach.NO_TLS, text(e));
+        }
+    }
+
+    /** The other end looks at our certificate after the handshake has ended here, and says nothing where it takes it. */
+    private ControlTry letIn(SSLSocket secured, ControlTry reached) throws IOException {
+        secured.setSoTimeout((int) refusal.toMillis());
+        try {
+            return secured.getInputStream().read() < 0
+                    ? with(reached, Reach.NOT_LET_IN, "it closed the connection")
+                    : reached;
+        } catch (SocketTimeoutException e) {
+            return reached;
+        } catch (IOException e) {
+            return with(reached, Reach.NOT_LET_IN, text(e));
+        }
+    }
+
+    private static ControlTry with(ControlTry tried, Reach reach, String detail) {
+        return new ControlTry(tried.from(), tried.host(), tried.port(), reach, detail);
+    }
+
+    private static Reach why(IOException failure) {
+        if (text(failure).matches(REFUSED)) {
+            return Reach.NOT_LET_IN;
+        }
+        Reach reach = Reach.NO_TLS;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
+                return Reach.OUT_OF_TIME;
+            }
+            if (cause instanceof CertPathValidatorException || cause instanceof CertPathBuilderException) {
+                reach = Reach.OTHER_AUTHORITY;
+            } else if (cause instanceof CertificateException && reach == Reach.NO_TLS) {
+                reach = Reach.OTHER_HOST;
+            }
+        }
+        return reach;
+    }
+
+    private static String text(IOException failure) {
+        return failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    }
+}

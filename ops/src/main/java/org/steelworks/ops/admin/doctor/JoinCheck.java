@@ -1,0 +1,214 @@
+package org.steelworks.ops.admin.doctor;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.net.StandardSocketOptions;
+import java.net.UnknownHostException;
+import java.nio.channels.DatagramChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.aeron.AeronSettings;
+import org.steelworks.core.aeron.StreamPlan;
+import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.Invitation;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.JoinKeys;
+import org.steelworks.ops.admin.join.LocalSettings;
+import org.steelworks.ops.admin.join.LoopbackRule;
+import org.steelworks.ops.admin.join.RegistryService;
+
+/** Looks at a machine that is about to join a cluster with a file. Blocks, at most some 11 s for each control node. */
+public final class JoinCheck {
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration REFUSAL = Duration.ofSeconds(1);
+
+    private JoinCheck() {}
+
+    /**
+     * Runs the checks.
+     *
+     * @param workers that the node would have
+     * @param local settings that the node would add to those of the file
+     */
+    public static List<Finding> of(JoinBundle bundle, int workers, LocalSettings local, Clock clock)
+            throws IOException {
+        JoinKeys keys = JoinKeys.of(bundle);
+        Candidate node = new Candidate(bundle.host(), bundle.port(), bundle.dataPort(), workers, local);
+        JoinFacts facts = node.facts(
+                clock.instant(),
+                new Validity(keys.validFrom(), keys.issued(), bundle.expires()),
+                local.bind().isEmpty() ? bundle.loopback() : Optional.empty(),
+                controls(bundle, new ControlProbe(keys.context(), PATIENCE, REFUSAL)));
+        List<Finding> findings = new ArrayList<>(JoinRule.findings(bundle.node(), bundle.host(), facts));
+        // only a control node that is up and of this cluster can be asked
+        if (!bundle.roles().contains("control")
+                && facts.controls().stream()
+                        .anyMatch(control -> control.reach() == ControlTry.Reach.LET_IN
+                                || control.reach() == ControlTry.Reach.NOT_LET_IN)) {
+            findings.add(registry(bundle));
+        }
+        return findings;
+    }
+
+    /** The same for a machine with an invitation. Spends no use and writes no file. */
+    public static List<Finding> of(
+            Invitation invitation, Applicant applicant, int workers, LocalSettings local, Clock clock)
+            throws IOException {
+        Enrolment enrolment;
+        try {
+            enrolment = new Enrolment(invitation, applicant);
+        } catch (IOException e) {
+            return List.of(Finding.missing("enrolment", e.getMessage(), ""));
+        }
+        if (enrolment.existing().isPresent()) {
+            return of(enrolment.existing().get(), workers, local, clock);
+        }
+        Invitation.Terms terms = invitation.terms();
+        JoinFacts facts = new Candidate(enrolment.host(), enrolment.port(), enrolment.dataPort(), workers, local)
+                .facts(
+                        clock.instant(),
+                        new Validity(terms.made(), terms.made(), terms.expires()),
+                        Optional.empty(),
+                        List.of());
+        return JoinRule.findings(enrolment.host(), invitation(enrolment, terms), facts);
+    }
+
+    private static Finding invitation(Enrolment enrolment, Invitation.Terms terms) {
+        String item = "invitation";
+        try {
+            return Finding.ok(
+                    item,
+                    "this machine can enrol as " + enrolment.name() + " until " + terms.expires() + "; uses left: "
+                            + enrolment.check());
+        } catch (IOException e) {
+            return enrolment.hasKey()
+                    ? Finding.warning(
+                            item, e.getMessage(), "this machine may have enrolled already: try steel node --join")
+                    : Finding.missing(item, e.getMessage(), "");
+        }
+    }
+
+    private static Finding registry(JoinBundle bundle) {
+        String item = "registry";
+        try {
+            String revoked = RegistryService.revocation(bundle);
+            return revoked.isEmpty()
+                    ? Finding.ok(item, bundle.node() + " is not revoked")
+                    : Finding.missing(item, revoked, "");
+        } catch (IOException e) {
+            return Finding.warning(
+                    item, e.getMessage(), "without that port this node gets no revocations and no new data key");
+        }
+    }
+
+    private record Validity(Instant from, Instant issued, Instant until) {}
+
+    /** The node that this machine would run. */
+    private record Candidate(String host, int port, int dataPort, int workers, LocalSettings local) {
+        JoinFacts facts(
+                Instant now, Validity validity, Optional<LoopbackRule.Problem> loopback, List<ControlTry> controls)
+                throws IOException {
+            String bind = local.bind();
+            String listens = bind.isEmpty() ? host : bind;
+            HostPlace place = HostPlace.of(listens);
+            AeronSettings aeron = DoctorSettings.aeron(local);
+            return new JoinFacts(
+                    now,
+                    validity.from(),
+                    validity.issued(),
+                    validity.until(),
+                    place,
+                    bind,
+                    loopback,
+                    ports(this, listens, place),
+                    controls,
+                    mtu(listens, place),
+                    new JoinFacts.Needs(
+                            aeron.udpMtuBytes(),
+                            aeron.folder(),
+                            StreamPlan.sharedMemoryBytes(workers + 1, 1, aeron),
+                            aeron.socketBufferBytes()),
+                    free(aeron.folder()),
+                    socketBuffer(aeron.socketBufferBytes()));
+        }
+    }
+
+    private static List<JoinFacts.Port> ports(Candidate node, String listens, HostPlace place)
+            throws UnknownHostException {
+        // at another machine's address nobody can listen, which says nothing of the port
+        InetAddress at = place.here() ? InetAddress.getByName(listens) : new InetSocketAddress(0).getAddress();
+        List<JoinFacts.Port> ports = new ArrayList<>();
+        ports.add(new JoinFacts.Port(false, node.port(), tcp(new InetSocketAddress(at, node.port()))));
+        // 0 stands for free ports
+        int last = node.dataPort() == 0 ? 0 : node.dataPort() + node.workers();
+        for (int port = node.dataPort(); port <= last; port++) {
+            ports.add(new JoinFacts.Port(true, port, udp(new InetSocketAddress(at, port))));
+        }
+        return ports;
+    }
+
+    private static String tcp(InetSocketAddress address) {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(address);
+            return "";
+        } catch (IOException e) {
+            return e.getMessage();
+        }
+    }
+
+    private static String udp(InetSocketAddress address) {
+        try (DatagramChannel socket = DatagramChannel.open()) {
+            socket.bind(address);
+            return "";
+        } catch (IOException e) {
+            return e.getMessage();
+        }
+    }
+
+    private static List<ControlTry> controls(JoinBundle bundle, ControlProbe probe) {
+        List<ControlTry> tries = new ArrayList<>();
+        String own = bundle.roles().contains("control") ? bundle.host() + ":" + bundle.port() : "";
+        for (String control : bundle.control()) {
+            if (!control.equals(own)) {
+                int colon = control.lastIndexOf(':');
+                tries.add(probe.reach(control.substring(0, colon), Integer.parseInt(control.substring(colon + 1))));
+            }
+        }
+        return tries;
+    }
+
+    private static int mtu(String listens, HostPlace place) throws IOException {
+        boolean onlyInterface = listens.equals("0.0.0.0") && place.own().size() == 1;
+        if (!place.here() && !onlyInterface) {
+            return 0;
+        }
+        String address = onlyInterface ? place.own().get(0) : listens;
+        NetworkInterface network = NetworkInterface.getByInetAddress(InetAddress.getByName(address));
+        return network == null ? 0 : network.getMTU();
+    }
+
+    private static long free(Path folder) throws IOException {
+        return Files.isDirectory(folder) ? Files.getFileStore(folder).getUsableSpace() : -1;
+    }
+
+    private static int socketBuffer(int asked) throws IOException {
+        try (DatagramChannel socket = DatagramChannel.open()) {
+            socket.setOption(StandardSocketOptions.SO_RCVBUF, asked);
+            socket.setOption(StandardSocketOptions.SO_SNDBUF, asked);
+            return Math.min(
+                    socket.getOption(StandardSocketOptions.SO_RCVBUF),
+                    socket.getOption(StandardSocketOptions.SO_SNDBUF));
+        }
+    }
+}

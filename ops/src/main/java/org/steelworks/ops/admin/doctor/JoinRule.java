@@ -1,0 +1,279 @@
+package org.steelworks.ops.admin.doctor;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.steelworks.core.protocol.WireProtocol;
+import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.LoopbackRule;
+
+/** Decides what will go wrong when a machine joins, and what to do about it. */
+final class JoinRule {
+    /** Headers of IPv4 and UDP. */
+    private static final int HEADERS = 28;
+
+    private static final long MIB = 1L << 20;
+    /** A clock that is further behind than this shows: nobody copies a file to another machine faster. */
+    private static final Duration SLIGHT = Duration.ofSeconds(5);
+
+    private static final String OTHER_PORTS =
+            "steel cert node, or steel node with an invitation, takes --port and --data-port";
+
+    private JoinRule() {}
+
+    /**
+     * @param node name in the file
+     * @param host address in the file
+     */
+    static List<Finding> findings(String node, String host, JoinFacts facts) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(
+                facts.loopback().map(JoinRule::loopback).orElseGet(() -> address(host, facts.bind(), facts.place())));
+        findings.add(certificate(node, host, facts));
+        findings.add(clock(facts));
+        findings.addAll(ports(facts.ports()));
+        if (facts.controls().isEmpty()) {
+            findings.add(Finding.ok("control node", "this machine is the control node: others join it"));
+        }
+        for (ControlTry control : facts.controls()) {
+            findings.add(reach(control));
+            if (control.connected()) {
+                findings.add(tls(control, facts.now()));
+            }
+        }
+        findings.addAll(capacity(facts));
+        return findings;
+    }
+
+    /**
+     * For a machine that has not enrolled yet.
+     *
+     * @param invitation what the control node says about it
+     */
+    static List<Finding> findings(String host, Finding invitation, JoinFacts facts) {
+        List<Finding> findings = new ArrayList<>(List.of(address(host, facts.bind(), facts.place()), invitation));
+        findings.addAll(ports(facts.ports()));
+        findings.addAll(capacity(facts));
+        return findings;
+    }
+
+    private static List<Finding> capacity(JoinFacts facts) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(Finding.ok(
+                "protocol", WireProtocol.version() + "; steel version on the control node must say the same"));
+        findings.add(mtu(facts.mtu(), facts.needs()));
+        findings.add(sharedMemory(facts));
+        findings.add(socketBuffer(facts));
+        return findings;
+    }
+
+    private static Finding loopback(LoopbackRule.Problem problem) {
+        return problem.fatal()
+                ? Finding.missing("address", problem.reason(), problem.advice())
+                : Finding.warning("address", problem.reason(), problem.advice());
+    }
+
+    private static Finding address(String host, String bind, HostPlace place) {
+        if (!bind.isEmpty()) {
+            return Finding.ok(
+                    "address",
+                    "listens at " + bind + "; " + host + " must forward the ports below to it (not checked from here)");
+        }
+        if (place.here()) {
+            return Finding.ok("address", host + " is this machine");
+        }
+        return place.known()
+                ? Finding.missing(
+                        "address",
+                        "the file is for the machine at " + host + ", and this one has " + place.ownText(),
+                        "make one for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add  --bind 0.0.0.0")
+                : Finding.missing(
+                        "address",
+                        "the file is for the machine " + host + ", a name that has no address here",
+                        "add the name to the DNS or to /etc/hosts, or make a file with  --host ADDRESS");
+    }
+
+    private static Finding certificate(String node, String host, JoinFacts facts) {
+        String item = "certificate";
+        if (facts.now().isBefore(facts.validFrom())) {
+            return Finding.missing(
+                    item,
+                    "it is valid from " + facts.validFrom() + " on, and the clock here says " + seconds(facts.now()),
+                    "set the clock of this machine, and look at that of the one where the file was made");
+        }
+        return facts.now().isAfter(facts.expires())
+                ? Finding.missing(
+                        item,
+                        "it ended on " + facts.expires() + ", and the clock here says " + seconds(facts.now()),
+                        "set the clock, or make a new file:  steel cert node " + node + " --host " + host)
+                : Finding.ok(item, "valid until " + facts.expires());
+    }
+
+    /** Nobody tells a stranger the time, so the file's age is all that shows a wrong clock. */
+    private static Finding clock(JoinFacts facts) {
+        Duration behind = Duration.between(facts.now(), facts.issued());
+        String says = "it is " + seconds(facts.now()) + " here";
+        return behind.compareTo(SLIGHT) > 0
+                ? Finding.warning(
+                        "clock",
+                        says + ", and the file was made at " + seconds(facts.issued())
+                                + ": one of the two clocks is wrong by " + behind.toMinutes() + " min or more",
+                        "have both machines set by NTP, for instance  timedatectl set-ntp true;  a clock that is a day"
+                                + " behind makes the certificate invalid")
+                : Finding.ok(
+                        "clock",
+                        says + ", after the file was made; steel status compares it with the control node's after the"
+                                + " join");
+    }
+
+    private static Instant seconds(Instant time) {
+        return time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    private static List<Finding> ports(List<JoinFacts.Port> ports) {
+        List<Finding> findings = new ArrayList<>();
+        for (boolean udp : new boolean[] {false, true}) {
+            String protocol = udp ? "UDP" : "TCP";
+            List<JoinFacts.Port> own =
+                    ports.stream().filter(port -> port.udp() == udp).toList();
+            List<JoinFacts.Port> taken =
+                    own.stream().filter(port -> !port.failure().isEmpty()).toList();
+            findings.add(
+                    taken.isEmpty()
+                            ? Finding.ok(protocol + " ports", range(own) + " free")
+                            : Finding.missing(
+                                    protocol + " ports",
+                                    numbers(taken) + " cannot be had: "
+                                            + taken.get(0).failure(),
+                                    "does this node run already, or another program?  ss -lnp  names it; " + OTHER_PORTS
+                                            + " for others"));
+        }
+        return findings;
+    }
+
+    private static String range(List<JoinFacts.Port> ports) {
+        int first = ports.get(0).number();
+        int last = ports.get(ports.size() - 1).number();
+        return first == last ? Integer.toString(first) : first + " to " + last;
+    }
+
+    private static String numbers(List<JoinFacts.Port> ports) {
+        return ports.stream().map(port -> Integer.toString(port.number())).collect(Collectors.joining(", "));
+    }
+
+    private static Finding reach(ControlTry control) {
+        String item = "control node";
+        String to = control.host() + ", TCP port " + control.port();
+        String way = "from " + control.from() + " to " + to;
+        return switch (control.reach()) {
+            case NO_ADDRESS ->
+                Finding.missing(
+                        item,
+                        control.host() + " is a name that has no address here",
+                        "add the name to the DNS or to /etc/hosts");
+            case NO_WAY ->
+                Finding.missing(
+                        item,
+                        "there is no way " + way + ": " + control.detail(),
+                        "check the network:  ip route get " + control.host());
+            case SILENT ->
+                Finding.missing(
+                        item,
+                        "no answer " + way + ": " + control.detail(),
+                        "is that machine on? Else let TCP port " + control.port() + " through every firewall between "
+                                + control.from() + " and " + control.host());
+            case NOTHING_LISTENS ->
+                Finding.missing(
+                        item,
+                        "the way " + way + ", ends at a closed port",
+                        "start  steel node --join  there first; where it runs, a firewall refuses the port");
+            default -> Finding.ok(item, to + " can be reached from " + control.from());
+        };
+    }
+
+    private static Finding tls(ControlTry control, Instant now) {
+        String item = "TLS";
+        String at = control.host() + ":" + control.port();
+        return switch (control.reach()) {
+            case OTHER_AUTHORITY ->
+                Finding.missing(
+                        item,
+                        at + " belongs to another cluster: its certificate is of another authority",
+                        "all files of a cluster come from one  steel cert init;  make this machine's anew where the"
+                                + " control node's was made");
+            case OTHER_HOST ->
+                Finding.missing(
+                        item,
+                        "what answers at " + at + " has the certificate of another address: " + control.detail(),
+                        "start the control node with the file that is for its machine");
+            case OUT_OF_TIME ->
+                Finding.missing(
+                        item,
+                        "the certificate of " + at + " is not valid at " + seconds(now) + ", the time here",
+                        "compare  date -u  on both machines");
+            case NOT_LET_IN ->
+                Finding.missing(
+                        item,
+                        at + " refuses this machine's certificate: " + control.detail(),
+                        "compare  date -u  on both machines, and make this machine's file anew where the control"
+                                + " node's was made");
+            case NO_TLS ->
+                Finding.missing(
+                        item,
+                        "what answers at " + at + " speaks no TLS: " + control.detail(),
+                        "another program listens there, or a node that was started without a file of steel cert");
+            default -> Finding.ok(item, at + " and this machine take one another's certificates");
+        };
+    }
+
+    private static Finding mtu(int mtu, JoinFacts.Needs needs) {
+        int packet = needs.datagram() + HEADERS;
+        String need = "steel.aeron.udp-mtu makes packets of " + packet;
+        if (mtu == 0) {
+            return Finding.warning(
+                    "MTU", "not known without the interface; " + need, "the interface must take packets of that size");
+        }
+        return mtu < packet
+                ? Finding.missing(
+                        "MTU",
+                        "the interface takes packets of " + mtu + " bytes, and " + need,
+                        "raise the interface's MTU, or lower steel.aeron.udp-mtu on all machines")
+                : Finding.ok("MTU", mtu + " bytes; " + need);
+    }
+
+    private static Finding sharedMemory(JoinFacts facts) {
+        JoinFacts.Needs needs = facts.needs();
+        String need = "the node's streams need " + mib(needs.sharedBytes());
+        if (facts.sharedFree() < 0) {
+            return Finding.missing(
+                    "stream memory",
+                    needs.sharedFolder() + " does not exist, and " + need,
+                    "steel.aeron.folder must name a folder in memory");
+        }
+        return facts.sharedFree() < needs.sharedBytes()
+                ? Finding.missing(
+                        "stream memory",
+                        needs.sharedFolder() + " has " + mib(facts.sharedFree()) + " free, and " + need,
+                        "mount it larger, for instance  mount -o remount,size=2g " + needs.sharedFolder()
+                                + ",  or take fewer --workers")
+                : Finding.ok("stream memory", mib(facts.sharedFree()) + " free; " + need);
+    }
+
+    private static Finding socketBuffer(JoinFacts facts) {
+        int asked = facts.needs().socketBuffer();
+        return facts.socketBuffer() < asked
+                ? Finding.warning(
+                        "UDP buffers",
+                        "the kernel gives " + (facts.socketBuffer() >> 10) + " KiB of the " + (asked >> 10)
+                                + " KiB that steel.aeron.socket-buffer asks for: slower between machines",
+                        "sysctl -w net.core.rmem_max=" + asked + " net.core.wmem_max=" + asked)
+                : Finding.ok("UDP buffers", (asked >> 10) + " KiB");
+    }
+
+    private static String mib(long bytes) {
+        return bytes / MIB + " MiB";
+    }
+}

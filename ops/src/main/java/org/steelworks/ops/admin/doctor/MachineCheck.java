@@ -1,0 +1,203 @@
+package org.steelworks.ops.admin.doctor;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.eval.sandbox.PythonSandbox;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.jobs.machine.MachineFacts;
+
+/** The checks of {@code steel doctor}. Each says what it found; what is wrong comes with the advice. */
+public final class MachineCheck {
+    private static final int NEWEST_TESTED_JAVA = 25;
+
+    private static final long GIB = 1L << 30;
+    private static final long LITTLE_MEMORY = 4 * GIB;
+    private static final long LITTLE_SHARED_MEMORY = GIB / 4;
+    private static final long LITTLE_DISK = 5 * GIB;
+    private static final int PORT = 7600;
+    private static final String CUDA_ADVICE =
+            "install PyTorch 2.7.1 for CUDA 12.8, set  PYTORCH_LIBRARY_PATH  to its torch/lib folder and"
+                    + "  PYTORCH_FLAVOR=cu128,  and have  libcudart.so  in LD_LIBRARY_PATH: a link to the package's"
+                    + " libcudart.so.12 (docs/guides/gpu.md)";
+
+    static final String LIBTORCH_ADVICE =
+            "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
+                    + " folder of PyTorch 2.7.1, and PYTORCH_FLAVOR=cpu";
+
+    private MachineCheck() {}
+
+    public static List<Finding> all() throws IOException {
+        List<Finding> findings = worker();
+        findings.add(port());
+        findings.add(chromium());
+        findings.add(cage());
+        return findings;
+    }
+
+    /** What a machine needs that only computes. */
+    public static List<Finding> worker() throws IOException {
+        MachineFacts machine = MachineFacts.read();
+        List<Finding> findings = new ArrayList<>();
+        findings.add(java());
+        findings.add(new Finding("cores", Finding.State.OK, Integer.toString(machine.cores()), ""));
+        findings.add(memory(machine));
+        findings.add(space(
+                "/dev/shm",
+                Path.of("/dev/shm"),
+                LITTLE_SHARED_MEMORY,
+                "workers exchange gradients there:"
+                        + " mount it larger, for instance  mount -o remount,size=2g /dev/shm"));
+        findings.add(space(
+                "disk here",
+                Path.of("").toAbsolutePath(),
+                LITTLE_DISK,
+                "checkpoints need three times 12 bytes" + " a parameter: free some space or work on another disk"));
+        findings.add(temporary());
+        findings.add(libtorch());
+        findings.add(devices());
+        return findings;
+    }
+
+    private static Finding java() {
+        int feature = Runtime.version().feature();
+        String found = Runtime.version() + " at " + System.getProperty("java.home");
+        return feature <= NEWEST_TESTED_JAVA
+                ? new Finding("java", Finding.State.OK, found, "")
+                : new Finding(
+                        "java",
+                        Finding.State.WARNING,
+                        found,
+                        "newer than the tested versions, 17 and " + NEWEST_TESTED_JAVA
+                                + ": if it fails, set STEEL_JAVA_HOME to one of them");
+    }
+
+    private static Finding memory(MachineFacts machine) {
+        String found = ByteSize.text(machine.memoryBytes()) + ", available " + ByteSize.text(machine.availableBytes());
+        return machine.availableBytes() >= LITTLE_MEMORY
+                ? new Finding("memory", Finding.State.OK, found, "")
+                : new Finding("memory", Finding.State.WARNING, found, "steel plan RECIPE says what a training needs");
+    }
+
+    private static Finding space(String item, Path path, long little, String advice) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return new Finding(item, Finding.State.MISSING, path + " does not exist", advice);
+        }
+        FileStore store = Files.getFileStore(path);
+        String found = ByteSize.text(store.getUsableSpace()) + " free of " + ByteSize.text(store.getTotalSpace());
+        if (!Files.isWritable(path)) {
+            return new Finding(
+                    item, Finding.State.MISSING, found + ", not writable", "make " + path + " writable for this user");
+        }
+        return store.getUsableSpace() >= little
+                ? new Finding(item, Finding.State.OK, found, "")
+                : new Finding(item, Finding.State.WARNING, found, advice);
+    }
+
+    /** Native libraries are unpacked once into a folder of the user. */
+    private static Finding temporary() throws IOException {
+        String home = System.getenv().getOrDefault("DJL_CACHE_DIR", System.getProperty("user.home"));
+        return space("disk home", Path.of(home), GIB, "libtorch is unpacked there: free 1 GiB, or set DJL_CACHE_DIR");
+    }
+
+    private static Finding libtorch() {
+        try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
+            Map<String, String> facts = device.call("facts", () -> {
+                try (KernelLibrary library = KernelLibrary.open()) {
+                    return DeviceFacts.items(library);
+                }
+            });
+            boolean cuda = facts.get("libtorch.features").contains("CUDA");
+            return new Finding(
+                    "libtorch",
+                    Finding.State.OK,
+                    facts.get("libtorch") + (cuda ? " for CUDA and the processor" : " for the processor")
+                            + ", processor kernels for " + facts.get("cpu.capability"),
+                    "");
+        } catch (RuntimeException | LinkageError e) {
+            return new Finding("libtorch", Finding.State.MISSING, "cannot be loaded: " + rootCause(e), LIBTORCH_ADVICE);
+        }
+    }
+
+    private static Finding devices() {
+        int count = CudaDevices.here().names().size();
+        if (count == 0) {
+            return new Finding("gpu", Finding.State.OK, "no NVIDIA device; train.device must be cpu", "");
+        }
+        String found = count + " NVIDIA device" + (count == 1 ? "" : "s");
+        try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
+            Map<String, String> facts = device.call("facts", () -> {
+                try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
+                    return DeviceFacts.items(library);
+                }
+            });
+            return new Finding(
+                    "gpu",
+                    Finding.State.OK,
+                    found + ", CUDA " + facts.get("cuda") + ", compute capability " + facts.get("cuda.capability"),
+                    "");
+        } catch (RuntimeException | LinkageError e) {
+            return new Finding("gpu", Finding.State.WARNING, found + ", not usable: " + rootCause(e), CUDA_ADVICE);
+        }
+    }
+
+    /** What the innermost cause says: those around it name the class that could not be loaded. */
+    private static String rootCause(Throwable failure) {
+        Throwable innermost = failure;
+        while (innermost.getCause() != null) {
+            innermost = innermost.getCause();
+        }
+        return innermost.getMessage() == null ? innermost.toString() : innermost.getMessage();
+    }
+
+    private static Finding port() {
+        try (ServerSocket socket = new ServerSocket(PORT, 1, InetAddress.getLoopbackAddress())) {
+            return new Finding("port " + socket.getLocalPort(), Finding.State.OK, "free", "");
+        } catch (IOException e) {
+            return new Finding(
+                    "port " + PORT,
+                    Finding.State.WARNING,
+                    "in use: " + e.getMessage(),
+                    "another cluster may run there; steel up --port takes another");
+        }
+    }
+
+    /** Where there can be one, it is made and tried. */
+    private static Finding cage() {
+        try {
+            PythonSandbox.open();
+            return new Finding("cage", Finding.State.OK, "programs that a model writes can be run", "");
+        } catch (IOException e) {
+            return new Finding(
+                    "cage", Finding.State.WARNING, "none; only steel eval --tasks humaneval needs it", e.getMessage());
+        }
+    }
+
+    private static Finding chromium() {
+        boolean found = Stream.of("chromium", "chromium-browser", "google-chrome")
+                .flatMap(name -> Stream.of(
+                                System.getenv().getOrDefault("PATH", "").split(java.io.File.pathSeparator))
+                        .map(folder -> Path.of(folder, name)))
+                .anyMatch(Files::isExecutable);
+        return found
+                ? new Finding("chromium", Finding.State.OK, "found", "")
+                : new Finding(
+                        "chromium",
+                        Finding.State.WARNING,
+                        "not found; only steel test needs it",
+                        "apt-get update && apt-get install -y chromium");
+    }
+}

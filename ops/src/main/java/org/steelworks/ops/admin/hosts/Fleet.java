@@ -1,0 +1,182 @@
+package org.steelworks.ops.admin.hosts;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+
+/** The machines of an inventory, looked at together and changed one after another. Blocks. */
+public final class Fleet {
+    private static final int AT_ONCE = 16;
+
+    /** Begins a script whose last line of output, on either stream, tells how it ended. */
+    private static final String WITH_ERRORS = "exec 2>&1\n";
+
+    private static final String CHECK =
+            """
+            cd "$dir/current" 2>/dev/null || { echo "there is no $dir/current: steel hosts upgrade makes it"; exit 1; }
+            state=stopped
+            if ( eval "$running" ) >/dev/null 2>&1; then state=running; fi
+            printf '%s %s\\n' "$state" "$(./steel version | sed -n 's/^steel //p; s/^build //p' | tr '\\n' ' ')"
+            ./steel doctor --json | tr -d ' \\n' | grep -o '{"item":"[^"]*","state":"missing","found":"[^"]*"' \
+                | sed 's/{"item":"//; s/","state":"missing","found":"/: /; s/"$//' || true
+            """;
+
+    /** The old release stays, also where the new one is another build of the same name, and its link is put back where the new one does not start. */
+    private static final String UPGRADE =
+            """
+            cd "$dir"
+            printf '%s  %s\\n' "$sum" "$archive" | sha256sum -c - >/dev/null || { echo "the archive came damaged"; exit 1; }
+            unpacked=$(mktemp -d unpacking.XXXXXX)
+            tar xzf "$archive" -C "$unpacked" || { rm -rf "$unpacked"; echo "unpacking failed: is the disk full?"; exit 1; }
+            folder=$release
+            if [ -e "$release" ]; then release=$release-$(printf %.8s "$sum"); fi
+            [ -e "$release" ] || mv "$unpacked/$folder" "$release"
+            rm -rf "$archive" "$unpacked"
+            # its first command takes long: that is neither time without a node, nor time that the new one has stayed up
+            "$release/steel" version </dev/null || { echo "$release does not run there, nothing was changed: try its steel version"; exit 1; }
+            before=$(readlink current || true)
+            runs() { ( eval "$running" ) </dev/null >/dev/null 2>&1; }
+            comes_up() {
+                ( eval "$start" ) </dev/null || { report="its start command failed"; return 1; }
+                "$release/steel" hosts ready --wait "$wait" $until </dev/null >"$said" 2>/dev/null &
+                asking=$!
+                while sleep 1 && runs && kill -0 $asking 2>/dev/null; do :; done
+                kill $asking 2>/dev/null || true
+                code=0
+                wait $asking || code=$?
+                report=$(cat "$said")
+                # a release without that command only has to stay up for ten seconds
+                if [ $code = 2 ]; then
+                    code=0 report="it is too old to say whether its node has joined"
+                    for second in 1 2 3 4 5 6 7 8 9 10; do runs && sleep 1; done
+                fi
+                runs || { report="its node ended"; return 1; }
+                return $code
+            }
+            said=$(mktemp)
+            trap 'rm -f "$said"' EXIT
+            # a node that did not run before may have no cluster to join yet
+            until=--started
+            if runs; then until=; ( eval "$stop" ) </dev/null; fi
+            ln -sfn "$release" current
+            if comes_up; then
+                echo "runs $release; $report"
+                exit 0
+            fi
+            if [ -n "$before" ]; then
+                if runs; then ( eval "$stop" ) </dev/null || true; fi
+                ln -sfn "$before" current
+                ( eval "$start" ) </dev/null || true
+                echo "$release did not come up ($report): $before is back"
+            else
+                echo "$release did not come up ($report): look at the log of its node"
+            fi
+            exit 1
+            """;
+
+    private final Inventory inventory;
+
+    public Fleet(Inventory inventory) {
+        this.inventory = inventory;
+    }
+
+    private Map<String, String> variables() {
+        Map<String, String> variables = new LinkedHashMap<>();
+        variables.put("dir", inventory.directory());
+        variables.put("start", inventory.start());
+        variables.put("stop", inventory.stop());
+        variables.put("running", inventory.running());
+        return variables;
+    }
+
+    /** What each machine has and lacks, by its name. */
+    public Map<String, RemoteShell.Answer> check(Map<String, Inventory.Host> hosts)
+            throws IOException, InterruptedException {
+        ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE, work -> {
+            Thread thread = new Thread(work, "steel-hosts");
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            List<Future<RemoteShell.Answer>> asked = new ArrayList<>();
+            hosts.values()
+                    .forEach(host ->
+                            asked.add(threads.submit(() -> new RemoteShell(inventory, host).run(CHECK, variables()))));
+            Map<String, RemoteShell.Answer> answers = new LinkedHashMap<>();
+            int i = 0;
+            for (String name : hosts.keySet()) {
+                answers.put(name, asked.get(i++).get());
+            }
+            return answers;
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause().getMessage(), e.getCause());
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    /** Starts or ends the nodes, one after another; stops at the first that fails. */
+    public boolean turn(Map<String, Inventory.Host> hosts, boolean on, Consumer<String> progress) throws IOException {
+        for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
+            String script = on
+                    ? "if ( eval \"$running\" ) >/dev/null 2>&1; then echo 'runs already'; else eval \"$start\"; echo started; fi"
+                    : "if ( eval \"$running\" ) >/dev/null 2>&1; then eval \"$stop\"; echo stopped; else echo 'does not run'; fi";
+            RemoteShell.Answer answer =
+                    new RemoteShell(inventory, host.getValue()).run(WITH_ERRORS + script, variables());
+            progress.accept(host.getKey() + ": " + answer.lastLine());
+            if (!answer.good()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Brings a release to the machines, one after another, and starts it; stops at the first where it does not come up, after its old
+     * release was put back there.
+     *
+     * @param release folder in the archive
+     * @param sha256 of the archive
+     * @param wait how long a node may take to join
+     */
+    public boolean upgrade(
+            Map<String, Inventory.Host> hosts,
+            Path archive,
+            String release,
+            String sha256,
+            Duration wait,
+            Consumer<String> progress)
+            throws IOException {
+        String there = inventory.directory() + "/" + archive.getFileName();
+        for (Map.Entry<String, Inventory.Host> host : hosts.entrySet()) {
+            RemoteShell shell = new RemoteShell(inventory, host.getValue());
+            progress.accept(host.getKey() + ": takes " + archive.getFileName());
+            Map<String, String> variables = variables();
+            variables.put("archive", there);
+            variables.put("release", release);
+            variables.put("sum", sha256);
+            variables.put("wait", Long.toString(wait.toSeconds()));
+            RemoteShell.Answer answer = shell.run("mkdir -p \"$dir\"", variables);
+            if (answer.good()) {
+                answer = shell.copy(archive, there);
+            }
+            if (answer.good()) {
+                answer = shell.run(WITH_ERRORS + UPGRADE, variables, wait);
+            }
+            progress.accept(host.getKey() + ": " + answer.lastLine());
+            if (!answer.good()) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

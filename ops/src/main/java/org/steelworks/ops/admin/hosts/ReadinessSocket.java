@@ -1,0 +1,151 @@
+package org.steelworks.ops.admin.hosts;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.ops.jobs.version.ProductVersion;
+
+/**
+ * A Unix socket on which a node tells every user of its machine its {@link Readiness}. The user who upgrades a machine usually
+ * has neither a token nor access to the node's folder, and worker nodes have no HTTP server. The node reads nothing from it.
+ */
+public final class ReadinessSocket implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReadinessSocket.class);
+    private static final Path FOLDER = Path.of("/dev/shm");
+    private static final String PREFIX = "steel.ready.";
+    private static final int ANSWER_BYTES = 4096;
+    private static final long ANSWER_WITHIN_MS = 5000;
+
+    private final Path file = FOLDER.resolve(PREFIX + UUID.randomUUID());
+    private final ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+
+    private ReadinessSocket() throws IOException {}
+
+    /** Answers until it is closed. A node runs on, with a warning, where the socket cannot be made. */
+    public static ReadinessSocket open(Supplier<Readiness> readiness) throws IOException {
+        ReadinessSocket socket = new ReadinessSocket();
+        try {
+            removeStale();
+            socket.server.bind(UnixDomainSocketAddress.of(socket.file));
+            Files.setPosixFilePermissions(socket.file, PosixFilePermissions.fromString("rw-rw-rw-"));
+        } catch (IOException e) {
+            LOG.warn("steel hosts cannot see this node, because {} cannot be made: {}", socket.file, e.toString());
+            return socket;
+        }
+        Thread thread = new Thread(() -> socket.serve(readiness), "steel-readiness");
+        thread.setDaemon(true);
+        thread.start();
+        return socket;
+    }
+
+    private void serve(Supplier<Readiness> readiness) {
+        String release = release();
+        while (server.isOpen()) {
+            try (SocketChannel client = server.accept()) {
+                Readiness now = readiness.get();
+                client.write(StandardCharsets.UTF_8.encode(release + now.state() + " " + now.detail()));
+            } catch (IOException | IllegalStateException e) {
+                LOG.debug("a question about readiness was not answered", e);
+            }
+        }
+    }
+
+    /** The first line of an answer: the installation and the build that this process runs. */
+    private static String release() {
+        return ProductVersion.read().build() + " " + System.getProperty("steel.home", "") + "\n";
+    }
+
+    /** The readiness of the node that runs this release on this machine; of several, the least ready. */
+    public static Readiness ask() throws IOException {
+        String release = release();
+        List<Readiness> nodes = new ArrayList<>();
+        for (Path file : sockets()) {
+            String answer = answer(file);
+            if (answer.startsWith(release)) {
+                parse(answer.substring(release.length())).ifPresent(nodes::add);
+            }
+        }
+        return nodes.stream().min(Comparator.comparing(Readiness::state)).orElse(Readiness.ABSENT);
+    }
+
+    private static Optional<Readiness> parse(String line) {
+        return Arrays.stream(Readiness.State.values())
+                .filter(state -> line.startsWith(state + " "))
+                .map(state -> new Readiness(state, line.substring(state.name().length() + 1)))
+                .findFirst();
+    }
+
+    /** Empty if the node is gone or silent. */
+    private static String answer(Path file) {
+        try (SocketChannel node = connect(file);
+                Selector selector = Selector.open()) {
+            node.register(selector, SelectionKey.OP_READ);
+            selector.select(ANSWER_WITHIN_MS);
+            ByteBuffer answer = ByteBuffer.allocate(ANSWER_BYTES);
+            node.read(answer);
+            return StandardCharsets.UTF_8.decode(answer.flip()).toString();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Does not block, even if the node is frozen and its backlog is full. */
+    private static SocketChannel connect(Path file) throws IOException {
+        SocketChannel node = SocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            node.configureBlocking(false);
+            node.connect(UnixDomainSocketAddress.of(file));
+            return node;
+        } catch (IOException e) {
+            node.close();
+            throw e;
+        }
+    }
+
+    /** Removes the sockets of killed nodes, as far as this user may. */
+    private static void removeStale() throws IOException {
+        for (Path file : sockets()) {
+            try {
+                connect(file).close();
+            } catch (ConnectException e) {
+                LOG.debug("{} is stale; removed: {}", file, file.toFile().delete());
+            } catch (IOException e) {
+                LOG.debug("{} is kept", file, e);
+            }
+        }
+    }
+
+    private static List<Path> sockets() throws IOException {
+        List<Path> files = new ArrayList<>();
+        try (DirectoryStream<Path> found = Files.newDirectoryStream(FOLDER, PREFIX + "*")) {
+            found.forEach(files::add);
+        }
+        return files;
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        Files.deleteIfExists(file);
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.ops.admin.hosts;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Runs shell scripts on a machine over ssh, as a person would: with the keys and settings of whoever asks. Blocks. */
+public final class RemoteShell {
+    private static final int PATIENCE_MIN = 15;
+    /** Exit code of a process that was ended by signal 9. */
+    private static final int KILLED = 128 + 9;
+    /** Exit code of ssh for a failure of its own. */
+    private static final int SSH_FAILED = 255;
+
+    private final List<String> options;
+    private final Inventory.Host host;
+
+    /** How a script ended, and its standard output; the last line of standard error where only that explains a failure. */
+    public record Answer(int exitCode, String text) {
+        public boolean good() {
+            return exitCode == 0;
+        }
+
+        /** The last line, for people. */
+        public String lastLine() {
+            String[] lines = text.strip().split("\n");
+            return lines[lines.length - 1];
+        }
+    }
+
+    public RemoteShell(Inventory inventory, Inventory.Host host) {
+        this.options = inventory.ssh();
+        this.host = host;
+    }
+
+    /**
+     * Runs a script.
+     *
+     * @param variables that it has; their values are taken as they are
+     */
+    public Answer run(String script, Map<String, String> variables) throws IOException {
+        return run(script, variables, Duration.ZERO);
+    }
+
+    /** The same for a script that may wait so long in addition. */
+    Answer run(String script, Map<String, String> variables, Duration waits) throws IOException {
+        StringBuilder text = new StringBuilder("set -e\n");
+        variables.forEach((name, value) ->
+                text.append(name).append('=').append(quoted(value)).append('\n'));
+        byte[] input = text.append(script).append('\n').toString().getBytes(StandardCharsets.UTF_8);
+        return ssh("sh -s", PATIENCE_MIN + waits.toMinutes(), to -> to.write(input));
+    }
+
+    private static String quoted(String value) {
+        return "'" + value.replace("'", "'\\''") + "'";
+    }
+
+    /** Copies a file to a path there. */
+    public Answer copy(Path file, String target) throws IOException {
+        return ssh("cat > " + quoted(target), PATIENCE_MIN, to -> Files.copy(file, to));
+    }
+
+    /** Writes the standard input of a command. */
+    private interface Input {
+        void writeTo(OutputStream to) throws IOException;
+    }
+
+    private Answer ssh(String command, long minutes, Input input) throws IOException {
+        // banners and warnings of ssh come on standard error, and are no part of the answer
+        Path errors = Files.createTempFile("steel-ssh", ".err");
+        try {
+            Process process = start(command, minutes, errors);
+            try (OutputStream to = process.getOutputStream()) {
+                input.writeTo(to);
+            } catch (IOException e) {
+                // what it said tells why
+            }
+            return end(process, minutes, errors);
+        } finally {
+            Files.deleteIfExists(errors);
+        }
+    }
+
+    private Process start(String command, long minutes, Path errors) throws IOException {
+        List<String> words = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
+        words.addAll(options);
+        words.addAll(List.of("--", host.address(), command));
+        Process process =
+                new ProcessBuilder(words).redirectError(errors.toFile()).start();
+        // ends whoever reads from it or writes to it, too
+        CompletableFuture.delayedExecutor(minutes, TimeUnit.MINUTES).execute(process::destroyForcibly);
+        return process;
+    }
+
+    private static Answer end(Process process, long minutes, Path errors) throws IOException {
+        try (InputStream from = process.getInputStream()) {
+            String text = new String(from.readAllBytes(), StandardCharsets.UTF_8);
+            int code = process.waitFor();
+            if (code == KILLED) {
+                throw new IOException("it was killed, as happens after " + minutes + " min: " + text.strip());
+            }
+            if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
+                String why =
+                        new Answer(code, new String(Files.readAllBytes(errors), StandardCharsets.UTF_8)).lastLine();
+                return new Answer(
+                        code, "ssh ended with code " + code + ": " + (why.isEmpty() ? "try it by hand" : why));
+            }
+            return new Answer(code, text);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.DatagramChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+
+/**
+ * A machine that joins with an invitation. Null means the default, or what an earlier enrolment in the same folder used.
+ *
+ * @param bind the address to listen at; empty for the host
+ */
+public record Applicant(String name, String host, Integer port, Integer dataPort, Path dir, String bind) {
+    private static final Path KERNEL_HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+
+    /** The given name, or the first part of this machine's host name. */
+    String nameOrDefault() throws IOException {
+        if (name != null) {
+            return name;
+        }
+        String own = Files.isReadable(KERNEL_HOST_NAME)
+                ? Files.readString(KERNEL_HOST_NAME).strip()
+                : InetAddress.getLocalHost().getHostName();
+        return own.toLowerCase(Locale.ROOT).replaceFirst("\\..*", "").replaceAll("[^a-z0-9]", "-");
+    }
+
+    /** The node's folder. */
+    public Path folder() throws IOException {
+        return dir == null ? Path.of("steel-" + nameOrDefault()) : dir;
+    }
+
+    /** The local address from which this machine reaches a control node. Sends nothing. */
+    static String routeTo(List<String> control) throws IOException {
+        String failure = "";
+        for (String address : control) {
+            String to = RegistryClient.host(address);
+            try (DatagramChannel probe = DatagramChannel.open()) {
+                probe.connect(new InetSocketAddress(InetAddress.getByName(to), 1));
+                if (((InetSocketAddress) probe.getLocalAddress()).getAddress() instanceof Inet4Address own) {
+                    return own.getHostAddress();
+                }
+                failure = to + " is reached over IPv6, and nodes use IPv4 only";
+            } catch (IOException e) {
+                failure = to + ": " + Objects.toString(e.getMessage(), e.toString());
+            }
+        }
+        throw new IOException("this machine has no route to a control node (" + failure + ")");
+    }
+
+    /** Why other machines could not reach this one at a host, or empty. */
+    String refusal(String at, List<String> control) throws IOException {
+        String unusable = HostRule.refusal(at);
+        if (!unusable.isEmpty()) {
+            return "--host " + unusable;
+        }
+        if (!bind.isEmpty()) {
+            return "";
+        }
+        HostPlace place = HostPlace.of(at);
+        String advice = ": give --host with an address of this machine (" + place.ownText() + "), or omit it";
+        if (!place.here()) {
+            return at + (place.known() ? " is not this machine" : " has no address here") + advice;
+        }
+        return JoinBundle.loopback(at, control)
+                .map(problem -> problem.reason() + advice)
+                .orElse("");
+    }
+}

@@ -1,0 +1,169 @@
+package org.steelworks.ops.admin.join;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import org.steelworks.core.node.MachineCertificate;
+import org.steelworks.ops.admin.join.Certificates.Issuer;
+
+/** The private authority of a cluster: whoever has a certificate that it signed is a full member. */
+public final class Authority {
+    /** Beside the authority: where the control nodes are that further machines join, one a line. */
+    public static final String CONTROL_FILE = "control";
+
+    /** Within a folder of an authority. */
+    static final String KEY_FILE = "authority.p12";
+
+    private static final String PASSWORD_FILE = "authority.password";
+    private static final String DATA_KEY_FILE = "data.key";
+    /** Names in key stores: of the authority, and of a machine's key. */
+    static final String CA = "authority";
+
+    static final String NODE = "node";
+
+    private final PrivateKey key;
+    private final X509Certificate certificate;
+    private final String dataKey;
+
+    private Authority(PrivateKey key, X509Certificate certificate, String dataKey) {
+        this.dataKey = dataKey;
+        this.key = key;
+        this.certificate = certificate;
+    }
+
+    /**
+     * What a node needs to be a member.
+     *
+     * @param keyStore PKCS12 with its key and certificate
+     * @param trustStore PKCS12 with the authority's certificate
+     * @param password of both
+     * @param dataKey secret of what goes between machines beside the control link
+     */
+    record Identity(byte[] keyStore, byte[] trustStore, String password, String dataKey, Instant expires) {
+        /** @param chain from the machine's certificate to the root */
+        static Identity of(PrivateKey key, String dataKey, X509Certificate... chain)
+                throws GeneralSecurityException, IOException {
+            String password = Certificates.secret();
+            return new Identity(
+                    Certificates.keyStore(NODE, key, password, chain),
+                    Certificates.bytes(Certificates.trusting(chain[chain.length - 1]), password),
+                    password,
+                    dataKey,
+                    chain[0].getNotAfter().toInstant());
+        }
+    }
+
+    /** Makes an authority, and refuses where there is one: nodes of the old one could not speak with new ones. */
+    public static Authority create(Path folder) throws IOException {
+        Path file = folder.resolve(KEY_FILE);
+        if (Files.exists(file)) {
+            throw new IOException(
+                    folder + " has an authority already: add machines to its cluster with steel cert node,"
+                            + " or name another folder with --dir");
+        }
+        try {
+            KeyPair pair = Certificates.pair();
+            X509Certificate own =
+                    Certificates.root(new Issuer(Certificates.name("steelworks authority", List.of()), pair));
+            String password = Certificates.secret();
+            Secrets.makeFolder(folder);
+            Secrets.write(folder.resolve(PASSWORD_FILE), password.getBytes(UTF_8));
+            String dataKey = Certificates.secret();
+            storeDataKey(folder, dataKey);
+            // last: with it there is an authority
+            Secrets.write(file, Certificates.keyStore(CA, pair.getPrivate(), password, own));
+            return new Authority(pair.getPrivate(), own, dataKey);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no key can be made: " + e.getMessage(), e);
+        }
+    }
+
+    public static Authority open(Path folder) throws IOException {
+        Path file = folder.resolve(KEY_FILE);
+        if (!Files.exists(file)) {
+            throw new IOException(
+                    folder + " has no authority: make one with steel cert init --host ADDRESS, or name its folder with"
+                            + " --dir");
+        }
+        try {
+            String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
+            KeyStore store = Certificates.load(Files.readAllBytes(file), password);
+            return new Authority(
+                    (PrivateKey) store.getKey(CA, password.toCharArray()),
+                    (X509Certificate) store.getCertificate(CA),
+                    Files.readString(folder.resolve(DATA_KEY_FILE)).strip());
+        } catch (GeneralSecurityException e) {
+            throw new IOException(file + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    /** Sets the data key of the join files that are made from now on. */
+    static void storeDataKey(Path folder, String dataKey) throws IOException {
+        Secrets.replace(folder.resolve(DATA_KEY_FILE), dataKey.getBytes(UTF_8));
+    }
+
+    /**
+     * Signs the authority's certificate again and stores it in {@code folder}. Key and name stay the same, so machines with the
+     * old certificate and machines with the new one trust each other.
+     */
+    Authority renew(Path folder) throws IOException {
+        try {
+            X509Certificate own = Certificates.root(issuer());
+            String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();
+            Secrets.replace(folder.resolve(KEY_FILE), Certificates.keyStore(CA, key, password, own));
+            return new Authority(key, own, dataKey);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
+        }
+    }
+
+    /** Whether this authority made the file, before or after a renewal. */
+    boolean issued(JoinBundle bundle) throws IOException {
+        return JoinKeys.of(bundle).root().getPublicKey().equals(certificate.getPublicKey());
+    }
+
+    X509Certificate certificate() {
+        return certificate;
+    }
+
+    byte[] sign(byte[] content) throws GeneralSecurityException {
+        return Certificates.sign(key, content);
+    }
+
+    private Issuer issuer() {
+        return Issuer.of(certificate, key);
+    }
+
+    /** Signs a new key for a machine that others reach at {@code host}, a name or an address. */
+    Identity issue(String name, String host) throws IOException {
+        try {
+            KeyPair pair = Certificates.pair();
+            X509Certificate own = Certificates.machine(
+                    issuer(), Certificates.name(name, List.of()), pair.getPublic(), host, Instant.now());
+            return Identity.of(pair.getPrivate(), dataKey, own, certificate);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no certificate for " + host + " can be made: " + e.getMessage(), e);
+        }
+    }
+
+    /** A key store with a new enrolment authority, with which a control node signs the certificates of invited machines. */
+    byte[] enrolmentAuthority(String node, String password) throws IOException {
+        try {
+            KeyPair pair = Certificates.pair();
+            X509Certificate own = Certificates.intermediate(
+                    issuer(), Certificates.name(node, List.of(MachineCertificate.ENROLMENT_UNIT)), pair.getPublic());
+            return Certificates.keyStore(CA, pair.getPrivate(), password, own, certificate);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no enrolment authority for " + node + " can be made: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package org.steelworks.ops.admin.join;
+
+import java.net.SocketException;
+
+/** Checks whether a node can listen at the address of {@code steel.node.bind}. */
+public final class BindAddress {
+    /** Every interface of the machine. */
+    private static final String ALL = "0.0.0.0";
+
+    private BindAddress() {}
+
+    /** Why it cannot, or empty. An empty address is the default and always can. */
+    public static String refusal(String bind) throws SocketException {
+        if (bind.isEmpty() || bind.equals(ALL)) {
+            return "";
+        }
+        HostPlace place = HostPlace.of(bind);
+        String unusable = HostRule.refusal(bind);
+        if (!unusable.isEmpty() || place.here()) {
+            return unusable;
+        }
+        return "'" + bind + "' is not an address of this machine, which has " + place.ownText()
+                + ": give one of its addresses, or " + ALL + " for all";
+    }
+}

@@ -1,0 +1,201 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.security.SignatureException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.steelworks.core.node.MachineCertificate;
+
+/** Makes keys, signatures, key stores, and certificates with the extensions that RFC 5280 requires and strict clients check. */
+final class Certificates {
+    private static final String STORE_TYPE = "PKCS12";
+    private static final String SIGNATURE = "SHA256withECDSA";
+    private static final int SECRET_BYTES = 24;
+    private static final int SERIAL_BITS = 120;
+    private static final long DAYS = 3650;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private Certificates() {}
+
+    /** Who signs a certificate. */
+    record Issuer(X500Name name, KeyPair keys) {
+        static Issuer of(X509Certificate certificate, PrivateKey key) {
+            return new Issuer(
+                    X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
+                    new KeyPair(certificate.getPublicKey(), key));
+        }
+    }
+
+    /** The self-signed certificate of a cluster's authority. */
+    static X509Certificate root(Issuer own) throws GeneralSecurityException, IOException {
+        return authority(own, own.name(), own.keys().getPublic(), new BasicConstraints(true));
+    }
+
+    /** The certificate of an authority that can sign machines' certificates, but no further authority. */
+    static X509Certificate intermediate(Issuer by, X500Name subject, PublicKey key)
+            throws GeneralSecurityException, IOException {
+        return authority(by, subject, key, new BasicConstraints(0));
+    }
+
+    private static X509Certificate authority(Issuer by, X500Name subject, PublicKey key, BasicConstraints constraints)
+            throws GeneralSecurityException, IOException {
+        JcaX509v3CertificateBuilder builder = builder(by, subject, key, Instant.now());
+        builder.addExtension(Extension.basicConstraints, true, constraints);
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+        return signed(builder, by);
+    }
+
+    /** The certificate of a machine that others reach at {@code host}, a name or an address. */
+    static X509Certificate machine(Issuer by, X500Name subject, PublicKey key, String host, Instant issued)
+            throws GeneralSecurityException, IOException {
+        JcaX509v3CertificateBuilder builder = builder(by, subject, key, issued);
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+        // a node both accepts and opens connections
+        KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+        builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+        boolean address = host.matches("[0-9.]+") || host.contains(":");
+        builder.addExtension(
+                Extension.subjectAlternativeName,
+                false,
+                new GeneralNames(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host)));
+        return signed(builder, by);
+    }
+
+    private static JcaX509v3CertificateBuilder builder(Issuer by, X500Name subject, PublicKey key, Instant issued)
+            throws GeneralSecurityException, IOException {
+        JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                by.name(),
+                new BigInteger(SERIAL_BITS, RANDOM),
+                Date.from(issued.minus(MachineCertificate.BACKDATED)),
+                Date.from(issued.plus(DAYS, ChronoUnit.DAYS)),
+                subject,
+                key);
+        JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
+        builder.addExtension(Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(key));
+        builder.addExtension(
+                Extension.authorityKeyIdentifier,
+                false,
+                identifiers.createAuthorityKeyIdentifier(by.keys().getPublic()));
+        return builder;
+    }
+
+    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, Issuer by)
+            throws GeneralSecurityException {
+        try {
+            return new JcaX509CertificateConverter()
+                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE)
+                            .build(by.keys().getPrivate())));
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException(e.getMessage(), e);
+        }
+    }
+
+    /** A common name with organizational units. */
+    static X500Name name(String common, List<String> units) {
+        X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE);
+        units.forEach(unit -> name.addRDN(BCStyle.OU, unit));
+        return name.addRDN(BCStyle.CN, common).build();
+    }
+
+    static X509Certificate parse(byte[] encoded) throws GeneralSecurityException {
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
+    }
+
+    static KeyPair pair() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
+        return generator.generateKeyPair();
+    }
+
+    static byte[] sign(PrivateKey key, byte[] content) throws GeneralSecurityException {
+        Signature signer = Signature.getInstance(SIGNATURE);
+        signer.initSign(key);
+        signer.update(content);
+        return signer.sign();
+    }
+
+    static boolean verify(PublicKey key, byte[] content, byte[] signature) throws GeneralSecurityException {
+        Signature verifier = Signature.getInstance(SIGNATURE);
+        verifier.initVerify(key);
+        verifier.update(content);
+        try {
+            return verifier.verify(signature);
+        } catch (SignatureException malformed) {
+            return false;
+        }
+    }
+
+    /** A key store with one key. */
+    static byte[] keyStore(String alias, PrivateKey key, String password, X509Certificate... chain)
+            throws GeneralSecurityException, IOException {
+        KeyStore store = emptyStore();
+        store.setKeyEntry(alias, key, password.toCharArray(), chain);
+        return bytes(store, password);
+    }
+
+    /** A key store that trusts one authority. */
+    static KeyStore trusting(X509Certificate authority) throws GeneralSecurityException, IOException {
+        KeyStore store = emptyStore();
+        store.setCertificateEntry(Authority.CA, authority);
+        return store;
+    }
+
+    static KeyStore load(byte[] bytes, String password) throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance(STORE_TYPE);
+        store.load(new ByteArrayInputStream(bytes), password.toCharArray());
+        return store;
+    }
+
+    static byte[] bytes(KeyStore store, String password) throws GeneralSecurityException, IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        store.store(out, password.toCharArray());
+        return out.toByteArray();
+    }
+
+    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance(STORE_TYPE);
+        store.load(null, null);
+        return store;
+    }
+
+    /** 32 random characters. */
+    static String secret() {
+        byte[] random = new byte[SECRET_BYTES];
+        RANDOM.nextBytes(random);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(random);
+    }
+}

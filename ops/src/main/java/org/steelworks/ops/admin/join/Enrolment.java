@@ -1,0 +1,216 @@
+package org.steelworks.ops.admin.join;
+
+import static org.steelworks.ops.admin.join.JoinJson.JSON;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.ops.admin.join.RegistryClient.Refusal;
+import org.steelworks.ops.admin.join.RegistryProtocol.Check;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrol;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrolled;
+import org.steelworks.ops.admin.join.RegistryProtocol.Usable;
+
+/** Turns an invitation into the join file of this machine, which stays in the node's folder. Blocks. */
+public final class Enrolment {
+    /** In the node's folder. */
+    public static final String FILE = "enrolled" + JoinBundle.ENDING;
+
+    /** The key of a request whose answer has not arrived. A retry sends the same key, and so spends no second use. */
+    static final String PENDING_FILE = "enrolment.key";
+
+    private static final int PORT = 7701;
+    private static final int DATA_PORT = 7710;
+
+    private final Invitation invitation;
+    private final X509Certificate root;
+    private final RegistryClient client;
+    private final Path folder;
+    /** Null if the folder has no valid enrolment. */
+    private final JoinBundle earlier;
+    /** Why the enrolment in the folder is no longer valid, or empty. */
+    private final String revoked;
+
+    private final String name;
+    private final String host;
+    private final int port;
+    private final int dataPort;
+
+    private record PendingKey(byte[] publicKey, byte[] privateKey) {}
+
+    /**
+     * Settles name, address and ports, and changes nothing.
+     *
+     * @throws IOException if they cannot be used
+     */
+    public Enrolment(Invitation invitation, Applicant applicant) throws IOException {
+        this.invitation = invitation;
+        try {
+            this.root = invitation.root();
+            this.client = new RegistryClient(JoinKeys.anonymous(root), invitation.control());
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the invitation's authority cannot be read: " + e.getMessage(), e);
+        }
+        this.folder = applicant.folder();
+        JoinBundle stored = stored(applicant);
+        this.revoked = stored == null ? "" : revocation(stored);
+        this.earlier = revoked.isEmpty() ? stored : null;
+        this.name = stored == null ? applicant.nameOrDefault() : stored.node();
+        if (applicant.host() != null) {
+            this.host = applicant.host();
+        } else if (stored != null
+                && applicant.refusal(stored.host(), invitation.control()).isEmpty()) {
+            this.host = stored.host();
+        } else {
+            this.host = Applicant.routeTo(invitation.control());
+        }
+        this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? PORT : stored.port());
+        this.dataPort =
+                Objects.requireNonNullElse(applicant.dataPort(), stored == null ? DATA_PORT : stored.dataPort());
+        String refusal = applicant.refusal(host, invitation.control());
+        if (!refusal.isEmpty()) {
+            throw new IOException(refusal);
+        }
+    }
+
+    private JoinBundle stored(Applicant applicant) throws IOException {
+        if (!Files.exists(folder.resolve(FILE))) {
+            return null;
+        }
+        JoinBundle stored = JoinBundle.read(folder.resolve(FILE));
+        if (!JoinKeys.of(stored).root().getPublicKey().equals(root.getPublicKey())) {
+            throw new IOException(folder + " holds a node of another cluster: choose another folder with --dir");
+        }
+        if (applicant.name() != null && !applicant.name().equals(stored.node())) {
+            throw new IOException(folder + " holds the node " + stored.node() + ": choose another folder with --dir");
+        }
+        return stored;
+    }
+
+    /** Empty also if no control node answers: the node then learns it later. */
+    private static String revocation(JoinBundle stored) {
+        try {
+            return RegistryService.revocation(stored);
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public String host() {
+        return host;
+    }
+
+    public int port() {
+        return port;
+    }
+
+    public int dataPort() {
+        return dataPort;
+    }
+
+    /** The join file of an earlier enrolment that is still good for this address. */
+    public Optional<JoinBundle> existing() {
+        return Optional.ofNullable(earlier)
+                .filter(bundle -> bundle.host().equals(host))
+                .map(bundle -> bundle.withPorts(port, dataPort));
+    }
+
+    /** Whether the machine holds a key for which a use may be spent already. */
+    public boolean hasKey() {
+        return earlier != null || Files.exists(folder.resolve(PENDING_FILE));
+    }
+
+    /**
+     * Asks a control node whether this machine could enrol, without spending a use.
+     *
+     * @return the uses that are left
+     */
+    public int check() throws IOException {
+        // needs no control node
+        String refusal = EnrolmentRule.refusal(Registry.EMPTY, invitation.terms(), name, Set.of(), Instant.now());
+        if (!refusal.isEmpty()) {
+            throw new Refusal(revoked.isEmpty() ? refusal : revoked + "; " + refusal);
+        }
+        return client.ask(new Check(invitation, name, host), Usable.class).usesLeft();
+    }
+
+    /** The machine's join file. Enrols unless the folder has one; a refusal leaves no file. */
+    public JoinBundle complete() throws IOException {
+        JoinBundle bundle = existing().orElse(null);
+        if (bundle == null) {
+            try {
+                bundle = enrol();
+            } catch (GeneralSecurityException e) {
+                throw new IOException("the key in " + folder + " cannot be used: " + e.getMessage(), e);
+            }
+        }
+        bundle.write(folder.resolve(FILE));
+        Files.deleteIfExists(folder.resolve(PENDING_FILE));
+        return bundle;
+    }
+
+    private JoinBundle enrol() throws IOException, GeneralSecurityException {
+        boolean fresh = !hasKey();
+        boolean hadFolder = Files.isDirectory(folder);
+        if (fresh) {
+            check();
+        }
+        KeyPair pair = earlier == null ? pendingKey() : JoinKeys.of(earlier).pair();
+        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim(name, host));
+        Enrolled answer;
+        try {
+            answer = client.ask(
+                    new Enrol(invitation, name, host, pair.getPublic().getEncoded(), proof), Enrolled.class);
+        } catch (Refusal e) {
+            if (fresh) {
+                Files.delete(folder.resolve(PENDING_FILE));
+                if (!hadFolder) {
+                    Files.delete(folder);
+                }
+            }
+            throw e;
+        } catch (IOException e) {
+            throw new IOException(e.getMessage() + ". Repeat the command: it spends no second use", e);
+        }
+        Authority.Identity identity = Authority.Identity.of(
+                pair.getPrivate(),
+                answer.dataKey(),
+                Certificates.parse(answer.certificate()),
+                Certificates.parse(answer.issuer()),
+                root);
+        return JoinBundle.enrolled(identity, name, host, answer.roles(), invitation.control())
+                .withPorts(port, dataPort);
+    }
+
+    private KeyPair pendingKey() throws IOException, GeneralSecurityException {
+        Path file = folder.resolve(PENDING_FILE);
+        if (!Files.exists(file)) {
+            KeyPair pair = Certificates.pair();
+            Secrets.makeFolder(folder);
+            Secrets.replace(
+                    file,
+                    JSON.writeValueAsBytes(new PendingKey(
+                            pair.getPublic().getEncoded(), pair.getPrivate().getEncoded())));
+            return pair;
+        }
+        PendingKey stored = JSON.readValue(file.toFile(), PendingKey.class);
+        KeyFactory factory = KeyFactory.getInstance("EC");
+        return new KeyPair(
+                factory.generatePublic(new X509EncodedKeySpec(stored.publicKey())),
+                factory.generatePrivate(new PKCS8EncodedKeySpec(stored.privateKey())));
+    }
+}

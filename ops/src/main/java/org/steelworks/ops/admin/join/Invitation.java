@@ -1,0 +1,114 @@
+package org.steelworks.ops.admin.join;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.steelworks.ops.admin.join.JoinJson.JSON;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A file with which several machines enrol. It holds no key: the secret is the authority's signature of its terms.
+ *
+ * @param control {@code host:port} of the control nodes
+ * @param authority the certificate against which a machine verifies them
+ * @param invitation the {@link Terms} as JSON, exactly as they were signed
+ */
+public record Invitation(int format, List<String> control, byte[] authority, String invitation, byte[] signature) {
+    public static final String ENDING = ".invite";
+
+    /** What the id of an invitation matches. */
+    public static final String ID = "[0-9a-f]{12}";
+
+    private static final int FORMAT = 1;
+    private static final long MOST_BYTES = 1 << 20;
+    private static final int ID_LENGTH = 13;
+
+    /**
+     * What an invitation grants.
+     *
+     * @param reserved names of the machines that had a join file when it was made
+     */
+    public record Terms(
+            String id, int uses, Instant made, Instant expires, List<String> roles, List<String> reserved) {}
+
+    /** Signs an invitation with the authority in a folder. */
+    public static Invitation issue(Path folder, int uses, Duration life, List<String> roles) throws IOException {
+        Authority authority = Authority.open(folder);
+        List<String> reserved = new ArrayList<>();
+        for (Path file : Renewal.joinFiles(folder)) {
+            JoinBundle bundle = JoinBundle.read(file);
+            if (bundle.roles().contains("control") && bundle.enrolmentKey() == null) {
+                throw new IOException(file + " has no enrolment key, because an earlier version made it: run steel"
+                        + " cert renew, and restart each control node with its new file");
+            }
+            reserved.add(bundle.node());
+        }
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        String id = UUID.randomUUID().toString().substring(0, ID_LENGTH).replace("-", "");
+        String terms = JSON.writeValueAsString(new Terms(id, uses, now, now.plus(life), roles, reserved));
+        try {
+            return new Invitation(
+                    FORMAT,
+                    Files.readAllLines(folder.resolve(Authority.CONTROL_FILE)),
+                    authority.certificate().getEncoded(),
+                    terms,
+                    authority.sign(terms.getBytes(UTF_8)));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the invitation cannot be signed: " + e.getMessage(), e);
+        }
+    }
+
+    /** Reads a file; empty if it is not an invitation. */
+    public static Optional<Invitation> read(Path file) throws IOException {
+        if (!Files.isRegularFile(file)
+                || Files.size(file) > MOST_BYTES
+                || !new String(Files.readAllBytes(file), UTF_8).matches("(?s).*\"invitation\"\\s*:.*")) {
+            return Optional.empty();
+        }
+        String damaged = file + " is a damaged invitation: copy it again, or make a new one with steel cert invite";
+        try {
+            Invitation read = JSON.readValue(file.toFile(), Invitation.class);
+            if (read == null
+                    || read.format() != FORMAT
+                    || read.authority() == null
+                    || read.control() == null
+                    || read.control().isEmpty()
+                    || !read.control().stream().allMatch(address -> address != null && address.matches(".+:[0-9]{1,5}"))
+                    || !read.signedBy(read.root())) {
+                throw new IOException(damaged);
+            }
+            return Optional.of(read);
+        } catch (JsonProcessingException | GeneralSecurityException e) {
+            throw new IOException(damaged, e);
+        }
+    }
+
+    public void write(Path file) throws IOException {
+        Secrets.replace(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
+    }
+
+    public Terms terms() throws IOException {
+        return JSON.readValue(invitation, Terms.class);
+    }
+
+    X509Certificate root() throws GeneralSecurityException {
+        return Certificates.parse(authority);
+    }
+
+    boolean signedBy(X509Certificate root) throws GeneralSecurityException {
+        return invitation != null
+                && signature != null
+                && Certificates.verify(root.getPublicKey(), invitation.getBytes(UTF_8), signature);
+    }
+}

@@ -1,0 +1,312 @@
+package org.steelworks.ops.admin.join;
+
+import static org.steelworks.ops.admin.join.JoinJson.JSON;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.steelworks.core.node.Revocations;
+
+/**
+ * All that a machine needs to be a node of a cluster, in one file. Whoever has it can join in the machine's name.
+ *
+ * @param format of this file, 1
+ * @param node name of the machine
+ * @param host address at which the others reach it
+ * @param port of its control link
+ * @param dataPort first of its UDP ports
+ * @param roles of its membership
+ * @param control {@code host:port} of the control nodes
+ * @param expires end of the certificate
+ * @param jobs what it shares with other control nodes; null where it is the only one, or none
+ * @param enrolmentKey PKCS12 with the key that signs invited machines' certificates; null except on control nodes
+ */
+public record JoinBundle(
+        int format,
+        String node,
+        String host,
+        int port,
+        int dataPort,
+        List<String> roles,
+        List<String> control,
+        Instant expires,
+        byte[] keyStore,
+        byte[] trustStore,
+        String password,
+        String dataKey,
+        @JsonInclude(JsonInclude.Include.NON_NULL) JobStorage jobs,
+        @JsonInclude(JsonInclude.Include.NON_NULL) byte[] enrolmentKey) {
+    /** In the node's folder: the authority's certificate, for whoever talks to the cluster by HTTPS. */
+    public static final String AUTHORITY_FILE = "ca.pem";
+
+    /** How names of such files end. */
+    public static final String ENDING = ".join";
+
+    /** In the node's folder: the data keys, one per line. */
+    static final String DATA_KEY_FILE = "data.key";
+
+    private static final int FORMAT = 1;
+    /** Largest file that is read as one. */
+    private static final long MOST_BYTES = 1 << 20;
+
+    /** Without its secrets. */
+    @Override
+    public String toString() {
+        return "file of " + node + " at " + host + ":" + port;
+    }
+
+    /**
+     * A new machine of an authority's cluster.
+     *
+     * @param jobs what control nodes share, or null
+     */
+    public static JoinBundle issue(
+            Authority authority,
+            String node,
+            String host,
+            int port,
+            int dataPort,
+            List<String> roles,
+            List<String> control,
+            JobStorage jobs)
+            throws IOException {
+        Authority.Identity identity = authority.issue(node, host);
+        return new JoinBundle(
+                FORMAT,
+                node,
+                host,
+                port,
+                dataPort,
+                roles,
+                control,
+                identity.expires(),
+                identity.keyStore(),
+                identity.trustStore(),
+                identity.password(),
+                identity.dataKey(),
+                jobs,
+                roles.contains("control") ? authority.enrolmentAuthority(node, identity.password()) : null);
+    }
+
+    /** The file of a machine that has enrolled; its ports are free ones. */
+    static JoinBundle enrolled(
+            Authority.Identity identity, String node, String host, List<String> roles, List<String> control) {
+        return new JoinBundle(
+                FORMAT,
+                node,
+                host,
+                0,
+                0,
+                roles,
+                control,
+                identity.expires(),
+                identity.keyStore(),
+                identity.trustStore(),
+                identity.password(),
+                identity.dataKey(),
+                null,
+                null);
+    }
+
+    JoinBundle withPorts(int newPort, int newDataPort) {
+        return new JoinBundle(
+                format,
+                node,
+                host,
+                newPort,
+                newDataPort,
+                roles,
+                control,
+                expires,
+                keyStore,
+                trustStore,
+                password,
+                dataKey,
+                jobs,
+                enrolmentKey);
+    }
+
+    /** @throws IOException naming the file and what is wrong with it */
+    public static JoinBundle read(Path file) throws IOException {
+        JoinBundle bundle;
+        try {
+            if (Files.size(file) > MOST_BYTES) {
+                throw new IOException(file + " is no file of steel cert node: it is too large");
+            }
+            bundle = JSON.readValue(file.toFile(), JoinBundle.class);
+        } catch (NoSuchFileException e) {
+            throw new IOException(file + ": there is no such file; steel cert node writes it", e);
+        } catch (JsonProcessingException e) {
+            throw new IOException(file + " is no file of steel cert node, or was cut short on its way here", e);
+        }
+        if (bundle.format() != FORMAT || bundle.keyStore() == null || bundle.dataKey() == null) {
+            throw new IOException(
+                    file + " is of another version of steel: make it anew with steel cert node of this one");
+        }
+        return bundle;
+    }
+
+    public void write(Path file) throws IOException {
+        Secrets.replace(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
+    }
+
+    /**
+     * Why this machine cannot be the node that the file is for, or empty.
+     *
+     * @param bind the address that it would listen at; empty for the file's host
+     */
+    public String refusal(Instant now, String bind) throws IOException {
+        if (now.isAfter(expires)) {
+            return "its certificate ended on " + expires + " (the clock here says " + now
+                    + "): make a new one with steel cert node " + node + " --host " + host;
+        }
+        String unusable = HostRule.refusal(host);
+        if (!unusable.isEmpty()) {
+            return "its host " + unusable + " (steel cert, option --host)";
+        }
+        if (!bind.isEmpty()) {
+            // the host only has to lead here from other machines
+            return "";
+        }
+        HostPlace place = HostPlace.of(host);
+        if (!place.known()) {
+            return "it is for the machine " + host + ", a name that has no address here";
+        }
+        if (!place.here()) {
+            return "it is for the machine at " + host + ", and this one has " + place.ownText()
+                    + ": make one for it with steel cert node NAME --host ADDRESS, or add --bind 0.0.0.0 if " + host
+                    + " is translated to this machine";
+        }
+        return loopback()
+                .filter(LoopbackRule.Problem::fatal)
+                .map(LoopbackRule.Problem::text)
+                .orElse("");
+    }
+
+    /** What is wrong if the host resolves to a loopback address on this machine. */
+    public Optional<LoopbackRule.Problem> loopback() throws IOException {
+        return loopback(host, control);
+    }
+
+    static Optional<LoopbackRule.Problem> loopback(String host, List<String> control) throws IOException {
+        HostPlace place = HostPlace.of(host);
+        if (!place.loopback()) {
+            return Optional.empty();
+        }
+        List<HostPlace> controls = new ArrayList<>();
+        for (String address : control) {
+            controls.add(HostPlace.of(address.substring(0, address.lastIndexOf(':'))));
+        }
+        return LoopbackRule.decide(host, place, controls);
+    }
+
+    /**
+     * Writes the node's settings and keys into its folder.
+     *
+     * @param workers processes of the node, where it has the role gpu
+     * @return the file for {@code steel node --config}
+     */
+    public Path unpack(Path dir, int workers) throws IOException {
+        return unpack(dir, workers, false);
+    }
+
+    /**
+     * The same.
+     *
+     * @param https whether API and dashboard answer other machines, too
+     */
+    public Path unpack(Path dir, int workers, boolean https) throws IOException {
+        Path folder = dir.toAbsolutePath().normalize();
+        Secrets.makeFolder(folder);
+        Path keys = folder.resolve("key.p12");
+        Path trust = folder.resolve("trust.p12");
+        Path secret = folder.resolve("password");
+        Path data = folder.resolve(DATA_KEY_FILE);
+        // The cluster may have rotated the data key since this file was made.
+        if (!Files.exists(data) || !sameCluster(folder.resolve(AUTHORITY_FILE))) {
+            Files.deleteIfExists(folder.resolve(Revocations.FILE));
+            Secrets.replace(data, dataKey.getBytes(StandardCharsets.UTF_8));
+        }
+        Secrets.write(keys, keyStore);
+        Secrets.write(trust, trustStore);
+        Secrets.write(secret, password.getBytes(StandardCharsets.UTF_8));
+        Files.writeString(folder.resolve(AUTHORITY_FILE), JoinKeys.of(this).authority());
+        String tls = "tls { host = %s, key-store = %s, password-file = %s }"
+                .formatted(quoted(host), quoted(keys.toString()), quoted(secret.toString()));
+        String text =
+                """
+                # Written by steel node --join; it is written anew each time.
+                steel {
+                  node { name = %s, dir = state, host = %s, port = %d, data-port = %d, roles = [%s] }
+                  cluster {
+                    seed-nodes = [%s]
+                    control-nodes = %d
+                    tls { key-store = %s, trust-store = %s, password-file = %s }
+                  }
+                  aeron.key-file = %s
+                  worker.slots = %d
+                  http { %s }
+                  %s
+                }
+                """
+                        .formatted(
+                                quoted(node),
+                                quoted(host),
+                                port,
+                                dataPort,
+                                list(roles),
+                                list(control),
+                                control.size(),
+                                quoted(keys.toString()),
+                                quoted(trust.toString()),
+                                quoted(secret.toString()),
+                                quoted(data.toString()),
+                                workers,
+                                https ? tls : "",
+                                jobs == null ? "" : jobs(folder));
+        Path file = folder.resolve("node.conf");
+        Files.writeString(file, text);
+        return file;
+    }
+
+    private boolean sameCluster(Path authority) throws IOException {
+        try {
+            return Certificates.parse(Files.readAllBytes(authority))
+                    .getPublicKey()
+                    .equals(JoinKeys.of(this).root().getPublicKey());
+        } catch (NoSuchFileException | GeneralSecurityException e) {
+            return false;
+        }
+    }
+
+    private String jobs(Path folder) throws IOException {
+        Path secret = folder.resolve("database-password");
+        Secrets.write(secret, jobs.password().getBytes(StandardCharsets.UTF_8));
+        return "jobs { dir = %s, copies = %s, database { kind = postgresql, url = %s, user = %s, password-file = %s } }"
+                .formatted(
+                        quoted(jobs.dir()),
+                        jobs.copies(),
+                        quoted(jobs.url()),
+                        quoted(jobs.user()),
+                        quoted(secret.toString()));
+    }
+
+    private static String list(List<String> values) {
+        return values.stream().map(JoinBundle::quoted).collect(Collectors.joining(", "));
+    }
+
+    private static String quoted(String value) {
+        return JsonNodeFactory.instance.textNode(value).toString();
+    }
+}

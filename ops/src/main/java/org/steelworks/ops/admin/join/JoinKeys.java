@@ -1,0 +1,101 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Base64;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.steelworks.core.node.MachineCertificate;
+
+/** The key of a machine that joins, and whom it trusts. */
+public final class JoinKeys {
+    private static final String ALGORITHM = "PKIX";
+    private static final int LINE = 64;
+
+    private final X509Certificate certificate;
+    private final PrivateKey key;
+    private final X509Certificate authority;
+    private final SSLContext context;
+
+    private JoinKeys(X509Certificate certificate, PrivateKey key, X509Certificate authority, SSLContext context) {
+        this.authority = authority;
+        this.certificate = certificate;
+        this.key = key;
+        this.context = context;
+    }
+
+    /** @throws IOException where the file's keys cannot be read */
+    public static JoinKeys of(JoinBundle bundle) throws IOException {
+        try {
+            char[] password = bundle.password().toCharArray();
+            KeyStore own = Certificates.load(bundle.keyStore(), bundle.password());
+            KeyManagerFactory keys = KeyManagerFactory.getInstance(ALGORITHM);
+            keys.init(own, password);
+            X509Certificate authority = (X509Certificate)
+                    Certificates.load(bundle.trustStore(), bundle.password()).getCertificate(Authority.CA);
+            return new JoinKeys(
+                    (X509Certificate) own.getCertificate(Authority.NODE),
+                    (PrivateKey) own.getKey(Authority.NODE, password),
+                    authority,
+                    context(keys.getKeyManagers(), authority));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the keys in the " + bundle + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    /** For a machine that has no certificate yet. */
+    static SSLContext anonymous(X509Certificate authority) throws GeneralSecurityException, IOException {
+        return context(new KeyManager[0], authority);
+    }
+
+    private static SSLContext context(KeyManager[] keys, X509Certificate authority)
+            throws GeneralSecurityException, IOException {
+        TrustManagerFactory trusted = TrustManagerFactory.getInstance(ALGORITHM);
+        trusted.init(Certificates.trusting(authority));
+        SSLContext context = SSLContext.getInstance("TLSv1.3");
+        context.init(keys, trusted.getTrustManagers(), null);
+        return context;
+    }
+
+    /** Beginning of the certificate. */
+    public Instant validFrom() {
+        return certificate.getNotBefore().toInstant();
+    }
+
+    /** When the certificate was made, by the clock of the authority's machine. */
+    public Instant issued() {
+        return validFrom().plus(MachineCertificate.BACKDATED);
+    }
+
+    /** The authority's certificate as text, for whoever talks to the cluster by HTTPS; no secret. */
+    String authority() throws IOException {
+        try {
+            return "-----BEGIN CERTIFICATE-----\n"
+                    + Base64.getMimeEncoder(LINE, new byte[] {'\n'}).encodeToString(authority.getEncoded())
+                    + "\n-----END CERTIFICATE-----\n";
+        } catch (CertificateEncodingException e) {
+            throw new IOException("the authority's certificate cannot be written: " + e.getMessage(), e);
+        }
+    }
+
+    X509Certificate root() {
+        return authority;
+    }
+
+    KeyPair pair() {
+        return new KeyPair(certificate.getPublicKey(), key);
+    }
+
+    /** For connections with other machines of the cluster. */
+    public SSLContext context() {
+        return context;
+    }
+}

@@ -1,0 +1,42 @@
+package org.steelworks.ops.admin.join;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Decides about a node whose host resolves to a loopback address. Debian and Ubuntu map a machine's own name to 127.0.1.1. */
+public final class LoopbackRule {
+    private static final String MEANT_AS_LOOPBACK = "(?i)[0-9.]+|localhost(\\..*)?|.*\\.localhost";
+
+    private LoopbackRule() {}
+
+    /**
+     * A host that other machines cannot reach.
+     *
+     * @param fatal whether a control node is on another machine, so that the node cannot join
+     */
+    public record Problem(boolean fatal, String reason, String advice) {
+        public String text() {
+            return reason + ": " + advice;
+        }
+    }
+
+    /**
+     * The problem of a host that resolves to loopback; none for a cluster that is meant to stay on this machine.
+     *
+     * @param controls where the control nodes are
+     */
+    static Optional<Problem> decide(String host, HostPlace place, List<HostPlace> controls) {
+        boolean fatal = controls.stream().anyMatch(control -> control.known() && !control.here());
+        boolean meant = host.matches(MEANT_AS_LOOPBACK);
+        if (meant && !fatal) {
+            return Optional.empty();
+        }
+        String reason = host + " resolves to a loopback address here, so "
+                + (fatal
+                        ? "control nodes on other machines cannot reach this node"
+                        : "no other machine can reach this node");
+        String advice = (meant ? "" : "map the name to this machine's network address in /etc/hosts, or ")
+                + "make the join file with --host ADDRESS (this machine has " + place.ownText() + ")";
+        return Optional.of(new Problem(fatal, reason, advice));
+    }
+}

@@ -1,0 +1,272 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.node.MachineCertificate;
+import org.steelworks.ops.admin.join.RegistryClient.Refusal;
+import org.steelworks.ops.admin.join.RegistryProtocol.Answer;
+import org.steelworks.ops.admin.join.RegistryProtocol.Check;
+import org.steelworks.ops.admin.join.RegistryProtocol.Current;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrol;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrolled;
+import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
+import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
+import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
+import org.steelworks.ops.admin.join.RegistryProtocol.Request;
+import org.steelworks.ops.admin.join.RegistryProtocol.Revoke;
+import org.steelworks.ops.admin.join.RegistryProtocol.RevokeInvitation;
+import org.steelworks.ops.admin.join.RegistryProtocol.SetKeys;
+import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
+import org.steelworks.ops.admin.join.RegistryProtocol.Usable;
+
+/** Answers the requests of {@link RegistryProtocol} on a control node. A change is stored before it is answered. Any thread. */
+final class Registrar {
+    /** The least time between two {@link Fetch}es of a node. Its workers reread the data keys within half of it. */
+    static final long PAUSE_MS = 2000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Registrar.class);
+    /** Limits a large cluster to 50 requests a second. */
+    private static final long PAUSE_PER_MEMBER_MS = 20;
+    /** An older copy of a shared registry may lack a revocation, so it is not handed out. */
+    private static final long STALE_NS = TimeUnit.SECONDS.toNanos(10);
+    /** Each failed attempt means that another control node has succeeded. */
+    private static final int ATTEMPTS = 100;
+
+    private final JoinBundle own;
+    private final X509Certificate root;
+    private final RegistryDatabase database;
+    private final Supplier<Map<String, Boolean>> members;
+    private final Map<String, Long> stored = new ConcurrentHashMap<>();
+    private volatile Registry registry;
+    private volatile long readNs;
+
+    @FunctionalInterface
+    private interface Change {
+        /** The successor, or the argument if nothing changes. */
+        Registry of(Registry registry) throws Refusal;
+    }
+
+    /** @param members the names of the cluster's members, and whether each is a control node */
+    Registrar(JoinBundle own, X509Certificate root, RegistryDatabase database, Supplier<Map<String, Boolean>> members) {
+        this.own = own;
+        this.root = root;
+        this.database = database;
+        this.members = members;
+    }
+
+    /** A {@link Fetch} of this control node, which also picks up the changes of the others. */
+    Current fetchOwn(long version) throws IOException {
+        if (registry == null || database.shared()) {
+            change(same -> same);
+        }
+        stored.put(own.node(), version);
+        return current(registry);
+    }
+
+    Answer answer(Request request, Optional<MachineCertificate> peer, InetAddress from) {
+        try {
+            if (request instanceof Check check) {
+                return check(check, from);
+            }
+            if (request instanceof Enrol enrol) {
+                return enrol(enrol, from);
+            }
+            MachineCertificate certificate = peer.orElseThrow(() -> new Refusal("this request needs a certificate"));
+            return request instanceof Fetch fetch ? fetch(fetch, certificate) : administer(request, certificate);
+        } catch (Refusal e) {
+            return new Refused(e.getMessage());
+        } catch (GeneralSecurityException e) {
+            return new Refused("the request has an invalid key or signature");
+        } catch (IOException e) {
+            return new Unavailable(e.getMessage());
+        }
+    }
+
+    private Usable check(Check check, InetAddress from) throws IOException, GeneralSecurityException {
+        Invitation.Terms terms = terms(check.invitation(), check.name(), check.host(), from);
+        Registry now = change(same -> same);
+        refuse(EnrolmentRule.refusal(now, terms, check.name(), members.get().keySet(), Instant.now()));
+        return new Usable(terms.uses() - now.uses().getOrDefault(terms.id(), 0));
+    }
+
+    private Enrolled enrol(Enrol enrol, InetAddress from) throws IOException, GeneralSecurityException {
+        String name = enrol.name();
+        Invitation.Terms terms = terms(enrol.invitation(), name, enrol.host(), from);
+        if (enrol.key() == null || enrol.proof() == null) {
+            throw new Refusal("the request has no key");
+        }
+        PublicKey key = KeyFactory.getInstance("EC").generatePublic(new X509EncodedKeySpec(enrol.key()));
+        if (!Certificates.verify(key, Enrol.claim(name, enrol.host()), enrol.proof())) {
+            throw new Refusal("the request is not signed with its key");
+        }
+        String encoded = Base64.getEncoder().encodeToString(key.getEncoded());
+        Registry after = change(before -> {
+            Registry.Machine known = before.enrolled().get(name);
+            if (known != null && known.key().equals(encoded)) {
+                // a retry, or a new address: no further use is spent
+                return before;
+            }
+            Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+            refuse(EnrolmentRule.refusal(before, terms, name, members.get().keySet(), now));
+            // The invitation is newer than any revocation of the name, whatever this clock says.
+            Instant issued = now.isAfter(terms.made()) ? now : terms.made();
+            return before.enrol(name, new Registry.Machine(encoded, terms.id(), terms.roles(), issued));
+        });
+        Registry.Machine machine = after.enrolled().get(name);
+        KeyStore store = Certificates.load(own.enrolmentKey(), own.password());
+        X509Certificate issuer = (X509Certificate) store.getCertificate(Authority.CA);
+        PrivateKey signing =
+                (PrivateKey) store.getKey(Authority.CA, own.password().toCharArray());
+        X509Certificate certificate = Certificates.machine(
+                Certificates.Issuer.of(issuer, signing),
+                Certificates.name(name, machine.roles()),
+                key,
+                enrol.host(),
+                machine.issued());
+        LOG.info("Machine {} at {} enrolled with invitation {}", name, enrol.host(), machine.invitation());
+        return new Enrolled(
+                certificate.getEncoded(),
+                issuer.getEncoded(),
+                machine.roles(),
+                keys(after).get(0));
+    }
+
+    /** The terms of an invitation, after the checks that need no registry. */
+    private Invitation.Terms terms(Invitation invitation, String name, String host, InetAddress from)
+            throws IOException, GeneralSecurityException {
+        if (invitation == null || !invitation.signedBy(root)) {
+            throw new Refusal("the invitation belongs to another cluster, or was edited");
+        }
+        if (name == null || !name.matches(EnrolmentRule.NAME)) {
+            throw new Refusal("the name must match " + EnrolmentRule.NAME);
+        }
+        if (host == null
+                || !host.matches("[A-Za-z0-9._-]{1,253}")
+                || !HostRule.refusal(host).isEmpty()) {
+            throw new Refusal("the host must be a host name or an IPv4 address");
+        }
+        if (own.control().stream().map(RegistryClient::host).anyMatch(host::equalsIgnoreCase) && !isAt(host, from)) {
+            throw new Refusal(host + " is the address of a control node, and the request came from "
+                    + from.getHostAddress() + ": give this machine's own address with --host");
+        }
+        if (own.enrolmentKey() == null) {
+            throw new IOException(
+                    "its join file has no enrolment key (run steel cert renew, and restart it with its" + " new file)");
+        }
+        return invitation.terms();
+    }
+
+    private static boolean isAt(String host, InetAddress from) throws UnknownHostException {
+        return from.isLoopbackAddress() || InetAddress.getByName(host).equals(from);
+    }
+
+    private Current fetch(Fetch fetch, MachineCertificate peer) throws IOException {
+        Registry now = registry;
+        if (now == null || (database.shared() && System.nanoTime() - readNs > STALE_NS)) {
+            throw new IOException("its database does not answer");
+        }
+        if (!peer.enrolled()
+                && !now.named().contains(peer.name())
+                && now.revoked().refusal(peer).isEmpty()) {
+            now = change(before -> {
+                refuse(before.revoked().refusal(peer));
+                return before.named().contains(peer.name()) ? before : before.name(peer.name());
+            });
+        }
+        refuse(now.revoked().refusal(peer));
+        stored.put(peer.name(), fetch.stored());
+        return current(now);
+    }
+
+    private Progress administer(Request request, MachineCertificate peer) throws IOException {
+        if (peer.enrolled() || !peer.name().equals(RegistryProtocol.ADMINISTRATOR)) {
+            throw new Refusal("this request needs the cluster's authority");
+        }
+        Registry after = change(same -> same);
+        String invitation = "";
+        if (request instanceof Revoke revoke) {
+            Registry.Machine machine = after.enrolled().get(revoke.name());
+            invitation = machine == null ? "" : machine.invitation();
+            after = change(before -> revoked(before, revoke));
+            LOG.warn("Machine {} is revoked", revoke.name());
+        } else if (request instanceof RevokeInvitation revoke) {
+            after = change(before -> before.revokeInvitation(revoke.id()));
+            LOG.info("Invitation {} is revoked", revoke.id());
+        } else if (request instanceof SetKeys set) {
+            after = change(before -> {
+                if (!keys(before).equals(set.expected()) && !keys(before).equals(set.keys())) {
+                    throw new Refusal("another steel cert rotate has changed the data key: wait for it to end");
+                }
+                return before.withDataKeys(set.keys());
+            });
+        }
+        Set<String> names = members.get().keySet();
+        stored.keySet().retainAll(names);
+        return new Progress(current(after), names, Map.copyOf(stored), invitation);
+    }
+
+    private Registry revoked(Registry before, Revoke revoke) throws Refusal {
+        String name = revoke.name();
+        Map<String, Boolean> present = members.get();
+        if (name.equals(own.node()) || present.getOrDefault(name, false)) {
+            throw new Refusal(RegistryAdministration.controlRefusal(name));
+        }
+        boolean known = present.containsKey(name)
+                || before.enrolled().containsKey(name)
+                || before.named().contains(name)
+                || before.revoked().times().containsKey(name);
+        if (!known && !revoke.force()) {
+            throw new Refusal("the cluster knows no machine " + name + ": check the name with steel status, or add"
+                    + " --force to revoke it anyway");
+        }
+        return before.revoke(name, revoke.time());
+    }
+
+    private synchronized Registry change(Change change) throws IOException {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            registry = database.read(registry == null ? Registry.EMPTY : registry);
+            readNs = System.nanoTime();
+            Registry next = change.of(registry);
+            if (next.version() == registry.version() || database.replace(next)) {
+                registry = next;
+                return next;
+            }
+        }
+        throw new IOException("other control nodes keep changing the registry (try again)");
+    }
+
+    private Current current(Registry of) {
+        long pauseMs = Math.max(PAUSE_MS, PAUSE_PER_MEMBER_MS * members.get().size());
+        return new Current(of.version(), of.revoked(), keys(of), pauseMs);
+    }
+
+    private List<String> keys(Registry of) {
+        return of.dataKeys().isEmpty() ? List.of(own.dataKey()) : of.dataKeys();
+    }
+
+    private static void refuse(String reason) throws Refusal {
+        if (!reason.isEmpty()) {
+            throw new Refusal(reason);
+        }
+    }
+}

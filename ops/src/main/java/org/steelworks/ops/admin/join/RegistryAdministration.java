@@ -1,0 +1,162 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
+import org.steelworks.ops.admin.join.RegistryProtocol.Request;
+import org.steelworks.ops.admin.join.RegistryProtocol.Revoke;
+import org.steelworks.ops.admin.join.RegistryProtocol.RevokeInvitation;
+import org.steelworks.ops.admin.join.RegistryProtocol.SetKeys;
+import org.steelworks.ops.admin.join.RegistryProtocol.Survey;
+
+/** Revokes and rotates in a running cluster, with a certificate that the authority signs for this process alone. Blocks. */
+public final class RegistryAdministration {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryAdministration.class);
+
+    /** Members get this long to confirm a change, in addition to three of their pauses. */
+    private static final long PATIENCE_MS = 30_000;
+
+    /** At least a second, so that a certificate made after a revocation has a later time. */
+    private static final long SURVEY_MS = 1000;
+
+    private final Path folder;
+    private final RegistryClient client;
+
+    /**
+     * A revocation that is stored.
+     *
+     * @param invitation with which the machine had enrolled, or empty
+     * @param unconfirmed members that have not fetched it
+     */
+    public record Revoked(String invitation, Set<String> unconfirmed) {}
+
+    /** @param folder of the authority */
+    public RegistryAdministration(Path folder) throws IOException {
+        Authority authority = Authority.open(folder);
+        List<String> control = Files.readAllLines(folder.resolve(Authority.CONTROL_FILE));
+        JoinBundle own = JoinBundle.issue(
+                authority, RegistryProtocol.ADMINISTRATOR, "localhost", 0, 0, List.of(), control, null);
+        this.folder = folder;
+        this.client = new RegistryClient(JoinKeys.of(own).context(), control);
+    }
+
+    static String controlRefusal(String name) {
+        return name + " is a control node, which can write the list of revoked machines and so cannot be revoked:"
+                + " make a new authority with steel cert init";
+    }
+
+    /**
+     * Revokes a machine, deletes its join file so that a renewal does not revive it, and waits for the members.
+     *
+     * @param force whether a name that neither the cluster nor the folder knows is revoked too
+     */
+    public Revoked revoke(String name, boolean force) throws IOException, InterruptedException {
+        List<Path> files = new ArrayList<>();
+        for (Path file : Renewal.joinFiles(folder)) {
+            JoinBundle bundle = JoinBundle.read(file);
+            if (bundle.node().equals(name)) {
+                if (bundle.roles().contains("control")) {
+                    throw new IOException(controlRefusal(name));
+                }
+                files.add(file);
+            }
+        }
+        Progress progress =
+                ask(new Revoke(name, Instant.now().truncatedTo(ChronoUnit.SECONDS), force || !files.isEmpty()));
+        for (Path file : files) {
+            Files.delete(file);
+        }
+        return new Revoked(progress.invitation(), unconfirmed(progress));
+    }
+
+    /** Stops further enrolments with an invitation. Machines that have enrolled stay. */
+    public void revokeInvitation(String id) throws IOException {
+        ask(new RevokeInvitation(id));
+    }
+
+    /**
+     * Replaces the data key in three steps. All members confirm each, so that every frame on its way can be decrypted.
+     *
+     * @param console hears each step
+     * @throws IOException if a member does not confirm; the cluster keeps working, and the rotation can be repeated
+     */
+    public void rotate(Consumer<String> console) throws IOException, InterruptedException {
+        List<String> old = ask(new Survey()).current().dataKeys();
+        String key = Certificates.secret();
+        // After an interrupted rotation some members may still encrypt with the second key.
+        List<String> kept = old.subList(0, Math.min(2, old.size()));
+        List<String> accepted = new ArrayList<>(kept);
+        accepted.add(key);
+        step(old, accepted);
+        console.accept("All members accept the new data key.");
+        List<String> used = List.of(key, old.get(0));
+        step(accepted, used);
+        Authority.storeDataKey(folder, key);
+        console.accept("All members encrypt with the new data key.");
+        step(used, List.of(key));
+    }
+
+    private void step(List<String> expected, List<String> keys) throws IOException, InterruptedException {
+        Set<String> unconfirmed = unconfirmed(ask(new SetKeys(expected, keys)));
+        if (!unconfirmed.isEmpty()) {
+            throw new IOException("the rotation is incomplete, and the old data key still works: "
+                    + String.join(", ", unconfirmed) + " did not fetch the new one. Open the control nodes' registry"
+                    + " port to these nodes, or stop them, and run steel cert rotate again");
+        }
+    }
+
+    private Progress ask(Request request) throws IOException {
+        return client.ask(request, Progress.class);
+    }
+
+    /** Waits for the members to store a change, and returns those that have not. */
+    private Set<String> unconfirmed(Progress change) throws InterruptedException {
+        long deadline = System.nanoTime()
+                + TimeUnit.MILLISECONDS.toNanos(
+                        PATIENCE_MS + 3 * change.current().pauseMs());
+        Set<String> confirmed = new HashSet<>();
+        Set<String> waiting = new TreeSet<>(change.members());
+        do {
+            TimeUnit.MILLISECONDS.sleep(SURVEY_MS);
+            List<Progress> surveys = surveys();
+            if (!surveys.isEmpty()) {
+                waiting.clear();
+            }
+            for (Progress survey : surveys) {
+                waiting.addAll(survey.members());
+                survey.stored().forEach((name, version) -> {
+                    if (version >= change.current().version()) {
+                        confirmed.add(name);
+                    }
+                });
+            }
+            waiting.removeAll(confirmed);
+        } while (!waiting.isEmpty() && System.nanoTime() - deadline < 0);
+        return waiting;
+    }
+
+    /** Of each control node that answers; the members that report to another stay unconfirmed. */
+    private List<Progress> surveys() {
+        List<Progress> surveys = new ArrayList<>();
+        for (String control : client.control()) {
+            try {
+                surveys.add(new RegistryClient(client.context(), List.of(control)).ask(new Survey(), Progress.class));
+            } catch (IOException e) {
+                LOG.debug("The control node at {} does not report", control, e);
+            }
+        }
+        return surveys;
+    }
+}

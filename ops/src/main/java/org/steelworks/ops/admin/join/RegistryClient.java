@@ -1,0 +1,107 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.steelworks.core.node.MachineCertificate;
+import org.steelworks.ops.admin.join.RegistryProtocol.Answer;
+import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
+import org.steelworks.ops.admin.join.RegistryProtocol.Request;
+import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
+
+/**
+ * Sends requests to the registry ports of the control nodes, and verifies them first. Blocks.
+ *
+ * @param control {@code host:port} of their control links
+ */
+record RegistryClient(SSLContext context, List<String> control) {
+    private static final int CONNECT_MS = 3000;
+    private static final int ANSWER_MS = 20_000;
+    private static final int MOST_ANSWER_BYTES = 64 << 20;
+
+    /** A control node refused a request. */
+    static final class Refusal extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        Refusal(String reason) {
+            super(reason);
+        }
+    }
+
+    static String host(String address) {
+        return address.substring(0, address.lastIndexOf(':'));
+    }
+
+    /** The answer of the first control node that has one. */
+    <T extends Answer> T ask(Request request, Class<T> type) throws IOException {
+        List<String> failures = new ArrayList<>();
+        for (String address : control) {
+            String host = host(address);
+            int port = RegistryProtocol.port(Integer.parseInt(address.substring(host.length() + 1)));
+            Answer answer;
+            try {
+                answer = exchange(host, port, request);
+            } catch (IOException e) {
+                answer = new Unavailable(reason(e));
+            }
+            if (type.isInstance(answer)) {
+                return type.cast(answer);
+            }
+            if (answer instanceof Refused refused) {
+                throw new Refusal(refused.reason());
+            }
+            failures.add("the control node at " + host + ", TCP port " + port + ": "
+                    + (answer instanceof Unavailable unavailable ? unavailable.reason() : "unexpected answer"));
+        }
+        throw new IOException(String.join("; ", failures));
+    }
+
+    private Answer exchange(String host, int port, Request request) throws IOException {
+        try (Socket plain = new Socket()) {
+            plain.connect(new InetSocketAddress(host, port), CONNECT_MS);
+            plain.setSoTimeout(ANSWER_MS);
+            plain.setTcpNoDelay(true);
+            try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, port, true)) {
+                SSLParameters parameters = socket.getSSLParameters();
+                parameters.setProtocols(new String[] {RegistryProtocol.TLS});
+                parameters.setEndpointIdentificationAlgorithm("HTTPS");
+                socket.setSSLParameters(parameters);
+                socket.startHandshake();
+                if (MachineCertificate.ofPeer(socket.getSession())
+                        .map(MachineCertificate::enrolled)
+                        .orElse(true)) {
+                    return new Unavailable("an enrolled machine answers there, not a control node");
+                }
+                RegistryProtocol.write(socket.getOutputStream(), request);
+                return RegistryProtocol.read(socket.getInputStream(), Answer.class, MOST_ANSWER_BYTES);
+            }
+        }
+    }
+
+    private static String reason(IOException failure) {
+        if (failure instanceof UnknownHostException) {
+            return "its name has no address here";
+        }
+        String reason = (failure.getMessage() == null ? "the connection was closed" : failure.getMessage())
+                + " (check that it runs with --join, and that the port is open)";
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
+                return "its certificate is not valid at this machine's time (compare date -u on both machines)";
+            }
+            if (cause instanceof CertPathValidatorException || cause instanceof CertPathBuilderException) {
+                reason = "it belongs to another cluster (use a file from the authority that made its join file)";
+            }
+        }
+        return reason;
+    }
+}

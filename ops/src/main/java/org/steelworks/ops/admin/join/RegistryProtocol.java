@@ -1,0 +1,128 @@
+package org.steelworks.ops.admin.join;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.steelworks.ops.admin.join.JoinJson.JSON;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.core.node.Revocations;
+
+/** The registry port of a control node: one request and one answer per TLS connection, each a length and JSON. */
+final class RegistryProtocol {
+    /** The common name in the certificate of {@code steel cert}. A machine's name cannot contain a space. */
+    static final String ADMINISTRATOR = "steel cert";
+
+    static final String TLS = "TLSv1.3";
+
+    private static final int PORT_OFFSET = 100;
+    private static final int LAST_PORT = 65_535;
+
+    private RegistryProtocol() {}
+
+    /** The registry port of a control node, which follows from the port of its control link. */
+    static int port(int controlPort) {
+        return controlPort + PORT_OFFSET <= LAST_PORT ? controlPort + PORT_OFFSET : controlPort - PORT_OFFSET;
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    @JsonSubTypes({
+        @JsonSubTypes.Type(name = "check", value = Check.class),
+        @JsonSubTypes.Type(name = "enrol", value = Enrol.class),
+        @JsonSubTypes.Type(name = "fetch", value = Fetch.class),
+        @JsonSubTypes.Type(name = "survey", value = Survey.class),
+        @JsonSubTypes.Type(name = "revoke", value = Revoke.class),
+        @JsonSubTypes.Type(name = "revoke-invitation", value = RevokeInvitation.class),
+        @JsonSubTypes.Type(name = "set-keys", value = SetKeys.class)
+    })
+    sealed interface Request {}
+
+    /** Asks whether a machine could enrol, and changes nothing. Answered by {@link Usable}. */
+    record Check(Invitation invitation, String name, String host) implements Request {}
+
+    /**
+     * Asks for a certificate. Answered by {@link Enrolled}.
+     *
+     * @param proof the signature of {@link #claim} with the private key of {@code key}
+     */
+    record Enrol(Invitation invitation, String name, String host, byte[] key, byte[] proof) implements Request {
+        static byte[] claim(String name, String host) {
+            return ("enrol " + name + " at " + host).getBytes(UTF_8);
+        }
+    }
+
+    /** A node asks for {@link Current}, and reports which version it has stored. */
+    record Fetch(long stored) implements Request {}
+
+    /** For the administrator, like all requests below. Each is answered by {@link Progress}. */
+    record Survey() implements Request {}
+
+    /** @param force whether an unknown name is revoked too */
+    record Revoke(String name, Instant time, boolean force) implements Request {}
+
+    record RevokeInvitation(String id) implements Request {}
+
+    /** Replaces the data keys, unless they differ from {@code expected}. */
+    record SetKeys(List<String> expected, List<String> keys) implements Request {}
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    @JsonSubTypes({
+        @JsonSubTypes.Type(name = "refused", value = Refused.class),
+        @JsonSubTypes.Type(name = "unavailable", value = Unavailable.class),
+        @JsonSubTypes.Type(name = "usable", value = Usable.class),
+        @JsonSubTypes.Type(name = "enrolled", value = Enrolled.class),
+        @JsonSubTypes.Type(name = "current", value = Current.class),
+        @JsonSubTypes.Type(name = "progress", value = Progress.class)
+    })
+    sealed interface Answer {}
+
+    /** Final: nothing was changed, and every control node would answer the same. */
+    record Refused(String reason) implements Answer {}
+
+    /** This control node cannot answer now; another may. */
+    record Unavailable(String reason) implements Answer {}
+
+    record Usable(int usesLeft) implements Answer {}
+
+    record Enrolled(byte[] certificate, byte[] issuer, List<String> roles, String dataKey) implements Answer {}
+
+    /** @param pauseMs until the node should ask again */
+    record Current(long version, Revocations revoked, List<String> dataKeys, long pauseMs) implements Answer {}
+
+    /**
+     * How far a change has spread.
+     *
+     * @param stored the version that each member last reported to this control node
+     * @param invitation with which a revoked machine had enrolled, or empty
+     */
+    record Progress(Current current, Set<String> members, Map<String, Long> stored, String invitation)
+            implements Answer {}
+
+    static void write(OutputStream out, Object message) throws IOException {
+        byte[] json = JSON.writeValueAsBytes(message);
+        out.write(ByteBuffer.allocate(Integer.BYTES + json.length)
+                .putInt(json.length)
+                .put(json)
+                .array());
+    }
+
+    static <T> T read(InputStream in, Class<T> type, int mostBytes) throws IOException {
+        byte[] header = in.readNBytes(Integer.BYTES);
+        if (header.length < Integer.BYTES) {
+            throw new EOFException("the connection was closed");
+        }
+        int length = ByteBuffer.wrap(header).getInt();
+        if (length < 0 || length > mostBytes) {
+            throw new IOException("a message of " + length + " bytes exceeds the limit of " + mostBytes);
+        }
+        return JSON.readValue(in.readNBytes(length), type);
+    }
+}

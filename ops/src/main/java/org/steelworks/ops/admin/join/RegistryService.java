@@ -1,0 +1,177 @@
+package org.steelworks.ops.admin.join;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.node.PeerCertificates;
+import org.steelworks.core.node.Revocations;
+import org.steelworks.ops.admin.join.RegistryProtocol.Current;
+import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
+
+/**
+ * Keeps the revocations and data keys in a node's folder current; the node and its workers read them there. On a control node it
+ * also serves the registry port. It outlives the node's actor systems.
+ */
+public final class RegistryService implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RegistryService.class);
+    /** A control node that restarts is no reason for a warning. */
+    private static final int FAILURES_BEFORE_WARNING = 15;
+
+    private final JoinBundle bundle;
+    private final JoinKeys keys;
+    private final Path folder;
+    /** Null on other nodes than control nodes. */
+    private final Registrar registrar;
+
+    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, RegistryServer.THREADS);
+    private final CompletableFuture<String> revoked = new CompletableFuture<>();
+    private volatile Supplier<? extends ClassicActorSystemProvider> system;
+    private InetSocketAddress address;
+    private RegistryServer server;
+    private boolean portTaken;
+    private long stored = -1;
+    private long pauseMs = Registrar.PAUSE_MS;
+    private int failures;
+
+    private RegistryService(JoinBundle bundle, Path folder, JobSettings.Database database) throws IOException {
+        this.bundle = bundle;
+        this.keys = JoinKeys.of(bundle);
+        this.folder = folder;
+        this.registrar = bundle.roles().contains("control")
+                ? new Registrar(bundle, keys.root(), new RegistryDatabase(database), this::members)
+                : null;
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /**
+     * Fetches once, and from then on in the background. Call it before the node starts.
+     *
+     * @param folder into which the join file was unpacked
+     * @param database of the jobs; used on control nodes only
+     * @throws IOException if this machine is revoked
+     */
+    public static RegistryService start(JoinBundle bundle, Path folder, JobSettings.Database database)
+            throws IOException {
+        RegistryService service = new RegistryService(bundle, folder, database);
+        service.tick();
+        if (service.revoked.isDone()) {
+            service.close();
+            throw new IOException(service.revoked.join());
+        }
+        return service;
+    }
+
+    /**
+     * Asks a control node why a machine is revoked; empty if it is not.
+     *
+     * @throws IOException if none answers
+     */
+    public static String revocation(JoinBundle bundle) throws IOException {
+        try {
+            new RegistryClient(JoinKeys.of(bundle).context(), bundle.control()).ask(new Fetch(-1), Current.class);
+            return "";
+        } catch (RegistryClient.Refusal e) {
+            return e.getMessage();
+        }
+    }
+
+    /**
+     * Opens the registry port of a control node that has started.
+     *
+     * @param bind the address to listen at; empty for the node's host
+     * @param system its current actor system
+     */
+    public synchronized void serve(String bind, Supplier<? extends ClassicActorSystemProvider> system) {
+        this.system = system;
+        address = new InetSocketAddress(bind.isEmpty() ? bundle.host() : bind, RegistryProtocol.port(bundle.port()));
+        listen();
+    }
+
+    /** Completes with the reason when this machine is revoked. */
+    public CompletionStage<String> revoked() {
+        return revoked.minimalCompletionStage();
+    }
+
+    private Map<String, Boolean> members() {
+        return system == null ? Map.of() : PeerCertificates.of(system.get()).members();
+    }
+
+    private synchronized void listen() {
+        if (address == null || server != null || thread.isShutdown()) {
+            return;
+        }
+        try {
+            server = new RegistryServer(address, keys.context(), registrar);
+        } catch (IOException e) {
+            if (!portTaken) {
+                LOG.warn(
+                        "The registry port {} cannot be opened ({}). Enrolment, revocation and key rotation do not work"
+                                + " through this node until it is free",
+                        address,
+                        e.getMessage());
+            }
+            portTaken = true;
+        }
+    }
+
+    private void tick() {
+        try {
+            listen();
+            store(
+                    registrar == null
+                            ? new RegistryClient(keys.context(), bundle.control()).ask(new Fetch(stored), Current.class)
+                            : registrar.fetchOwn(stored));
+            if (system != null) {
+                PeerCertificates.of(system.get()).downRevoked();
+            }
+            failures = 0;
+        } catch (RegistryClient.Refusal e) {
+            revoked.complete(e.getMessage());
+            return;
+        } catch (IOException | RuntimeException e) {
+            if (++failures == FAILURES_BEFORE_WARNING) {
+                LOG.warn("This node gets no revocations and no new data key, and keeps trying: {}", e.getMessage());
+            }
+        }
+        synchronized (this) {
+            if (!thread.isShutdown()) {
+                var unused = thread.schedule(this::tick, pauseMs, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    private void store(Current current) throws IOException {
+        Path revocations = folder.resolve(Revocations.FILE);
+        update(revocations, Revocations.read(revocations).and(current.revoked()).text());
+        update(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
+        stored = current.version();
+        pauseMs = current.pauseMs();
+    }
+
+    private static void update(Path file, String content) throws IOException {
+        if (!content.equals(Files.exists(file) ? Files.readString(file) : "")) {
+            Secrets.replace(file, content.getBytes(UTF_8));
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        thread.shutdown();
+        if (server != null) {
+            server.close();
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package org.steelworks.ops.admin.join;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Renews the certificates of an authority and of the join files in its folder. Copies of the old files stay valid. */
+public final class Renewal {
+    private Renewal() {}
+
+    /**
+     * Checks every join file, then rewrites each with a new key and certificate and otherwise the same settings.
+     *
+     * @return the files that were rewritten
+     */
+    public static List<Path> renew(Path folder) throws IOException {
+        Authority authority = Authority.open(folder);
+        Map<Path, JoinBundle> bundles = new LinkedHashMap<>();
+        for (Path file : joinFiles(folder)) {
+            JoinBundle bundle = JoinBundle.read(file);
+            if (!authority.issued(bundle)) {
+                throw new IOException(
+                        file + " belongs to another cluster: move it out of " + folder + "; nothing was changed");
+            }
+            bundles.put(file, bundle);
+        }
+        if (bundles.isEmpty()) {
+            throw new IOException(
+                    folder + " has no join file to renew: copy the machines' *" + JoinBundle.ENDING + " files there");
+        }
+        Authority renewed = authority.renew(folder);
+        for (Map.Entry<Path, JoinBundle> entry : bundles.entrySet()) {
+            JoinBundle old = entry.getValue();
+            JoinBundle.issue(
+                            renewed,
+                            old.node(),
+                            old.host(),
+                            old.port(),
+                            old.dataPort(),
+                            old.roles(),
+                            old.control(),
+                            old.jobs())
+                    .write(entry.getKey());
+        }
+        return List.copyOf(bundles.keySet());
+    }
+
+    static List<Path> joinFiles(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.filter(file -> file.toString().endsWith(JoinBundle.ENDING))
+                    .sorted()
+                    .toList();
+        }
+    }
+}

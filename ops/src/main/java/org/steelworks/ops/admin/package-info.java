@@ -1,0 +1,2 @@
+/** Setting up and maintaining machines: certificates, upgrades over ssh, checks and backups. Uses ops.jobs. */
+package org.steelworks.ops.admin;

@@ -1,0 +1,219 @@
+package org.steelworks.ops.admin.support;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Enumeration;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.Deflater;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import java.util.zip.ZipOutputStream;
+import org.steelworks.checkpoint.store.DirectoryStore;
+
+/**
+ * A copy of a node's folder in one file: jobs, runs with their checkpoints, tokens. The node must have ended, or its journal would be
+ * copied in the middle of a change. Jobs know their folders by their paths, so a backup is restored where it was made.
+ */
+public final class NodeBackup {
+    private static final String JOURNAL = "journal.mv.db";
+    private static final String PLACE = "steel-backup-of";
+    private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rw-------");
+
+    private NodeBackup() {}
+
+    /** Hears how many bytes of all are done. */
+    @FunctionalInterface
+    public interface Progress {
+        void at(long done, long total);
+    }
+
+    /**
+     * Writes a backup; it appears when it is whole.
+     *
+     * @param node the node's folder
+     * @throws IOException where the node runs, or a file cannot be read or written
+     */
+    public static void write(Path node, Path file, Progress progress) throws IOException {
+        Path root = node.toRealPath();
+        Path journal = journal(root);
+        Path next = file.resolveSibling(file.getFileName() + ".next");
+        Files.deleteIfExists(next);
+        // it has the tokens
+        Files.createFile(next, PosixFilePermissions.asFileAttribute(PRIVATE));
+        try {
+            pack(root, journal, next, progress);
+            try (FileChannel written = FileChannel.open(next, StandardOpenOption.WRITE)) {
+                written.force(true);
+            }
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(next);
+        }
+    }
+
+    private static void pack(Path root, Path journalFile, Path next, Progress progress) throws IOException {
+        try (FileChannel journal = FileChannel.open(journalFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
+                FileLock alone = lock(journal, root);
+                ZipOutputStream out = new ZipOutputStream(
+                        Files.newOutputStream(next, StandardOpenOption.WRITE), StandardCharsets.UTF_8)) {
+            out.setLevel(alone.isValid() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
+            ZipEntry place = new ZipEntry(PLACE);
+            place.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)));
+            out.putNextEntry(place);
+            out.write(root.toString().getBytes(StandardCharsets.UTF_8));
+            out.closeEntry();
+            long all = size(root);
+            long[] bytes = new long[1];
+            Files.walkFileTree(root, new SimpleFileVisitor<>() {
+                @Override
+                public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attributes) throws IOException {
+                    if (!dir.equals(root)) {
+                        out.putNextEntry(new ZipEntry(root.relativize(dir) + "/"));
+                        out.closeEntry();
+                    }
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult visitFile(Path one, BasicFileAttributes attributes) throws IOException {
+                    if (attributes.isRegularFile()) {
+                        ZipEntry entry = new ZipEntry(root.relativize(one).toString());
+                        entry.setLastModifiedTime(attributes.lastModifiedTime());
+                        entry.setComment(PosixFilePermissions.toString(Files.getPosixFilePermissions(one)));
+                        out.putNextEntry(entry);
+                        if (one.equals(journalFile)) {
+                            // closing any other descriptor of the journal would release the POSIX lock
+                            Channels.newInputStream(journal).transferTo(out);
+                        } else {
+                            Files.copy(one, out);
+                        }
+                        out.closeEntry();
+                        bytes[0] += attributes.size();
+                        progress.at(bytes[0], all);
+                    }
+                    return FileVisitResult.CONTINUE;
+                }
+            });
+        }
+    }
+
+    private static long size(Path root) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+        }
+    }
+
+    private static Path journal(Path node) throws IOException {
+        Path journal = NodeFolder.state(node).resolve(JOURNAL);
+        if (!Files.isRegularFile(journal)) {
+            throw new IOException(
+                    "there is no " + JOURNAL + " in " + node
+                            + ": name the folder of a node, such as steel/node; jobs of a cluster with PostgreSQL are saved by pg_dump");
+        }
+        return journal;
+    }
+
+    private static FileLock lock(FileChannel journal, Path node) throws IOException {
+        try {
+            FileLock lock = journal.tryLock();
+            if (lock != null) {
+                return lock;
+            }
+        } catch (OverlappingFileLockException e) {
+            // this process has it
+        }
+        throw new IOException(
+                "the node in " + node + " runs: end it first; its runs are saved and go on when it starts again");
+    }
+
+    /** Where a backup was made. */
+    public static Path place(Path file) throws IOException {
+        try (ZipFile zip = new ZipFile(file.toFile())) {
+            ZipEntry place = zip.getEntry(PLACE);
+            if (place == null) {
+                throw new IOException(file + " is no backup of a node");
+            }
+            try (InputStream in = zip.getInputStream(place)) {
+                return Path.of(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+    }
+
+    /**
+     * Puts a backup back where it was made; the folder appears when it is whole.
+     *
+     * @return the folder
+     * @throws IOException where something is there already, or a byte of the backup is damaged
+     */
+    public static Path restore(Path file, Progress progress) throws IOException {
+        Path node = place(file);
+        if (Files.exists(node)) {
+            throw new IOException(node + " is there: move it away first; nothing was changed");
+        }
+        Files.createDirectories(node.getParent());
+        Path next = node.resolveSibling(node.getFileName() + ".restored");
+        new DirectoryStore(node.getParent()).delete(next.getFileName().toString());
+        Files.createDirectories(next);
+        long bytes = 0;
+        try (ZipFile zip = new ZipFile(file.toFile())) {
+            long total = zip.stream().mapToLong(ZipEntry::getSize).sum();
+            for (Enumeration<? extends ZipEntry> all = zip.entries(); all.hasMoreElements(); ) {
+                ZipEntry entry = all.nextElement();
+                Path target = next.resolve(entry.getName()).normalize();
+                if (!target.startsWith(next)) {
+                    throw new IOException(file + " names a file outside of the folder, " + entry.getName()
+                            + ": it is no backup that steel made");
+                }
+                if (entry.isDirectory()) {
+                    Files.createDirectories(target);
+                } else if (!entry.getName().equals(PLACE)) {
+                    restore(zip, entry, target);
+                    bytes += entry.getSize();
+                    progress.at(bytes, total);
+                } else if (entry.getComment() != null) {
+                    // the folder of a joined node is private
+                    Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(entry.getComment()));
+                }
+            }
+        }
+        Files.move(next, node, StandardCopyOption.ATOMIC_MOVE);
+        return node;
+    }
+
+    private static void restore(ZipFile zip, ZipEntry entry, Path target) throws IOException {
+        Files.createDirectories(target.getParent());
+        try (CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32())) {
+            Files.copy(in, target);
+            if (in.getChecksum().getValue() != entry.getCrc()) {
+                throw new IOException(entry.getName() + " is damaged in " + zip.getName() + ": take another backup");
+            }
+        }
+        if (entry.getComment() != null) {
+            Files.setPosixFilePermissions(target, PosixFilePermissions.fromString(entry.getComment()));
+        }
+        FileTime changed = entry.getLastModifiedTime();
+        if (changed != null) {
+            Files.setLastModifiedTime(target, changed);
+        }
+    }
+}

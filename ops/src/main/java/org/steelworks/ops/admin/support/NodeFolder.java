@@ -1,0 +1,15 @@
+package org.steelworks.ops.admin.support;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Finds the journal, logs and jobs in the folder that a user names as a node's. */
+final class NodeFolder {
+    private NodeFolder() {}
+
+    /** The subfolder {@code state} for a node that was started with {@code --join}, else the folder itself. */
+    static Path state(Path node) {
+        Path state = node.resolve("state");
+        return Files.isRegularFile(node.resolve("node.conf")) && Files.isDirectory(state) ? state : node;
+    }
+}

@@ -1,0 +1,37 @@
+package org.steelworks.ops.admin.support;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** What is not handed on. */
+final class Redaction {
+    private static final String HIDDEN = "(left out)";
+    /** Files that have nothing but secrets, or too many. */
+    private static final Pattern FILES = Pattern.compile(
+            "token.*|.*\\.(join|invite|p12|pem|key|jks|pfx|db)|.*(secret|password|credential).*",
+            Pattern.CASE_INSENSITIVE);
+
+    /** Each with what stands before the secret as its first group. */
+    private static final List<Pattern> TEXTS = List.of(
+            Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
+            Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),
+            Pattern.compile("(://[^/\\s:@]*:)[^/\\s@]+(?=@)"),
+            Pattern.compile(
+                    "(?i)((?:password|passwd|secret|api[_-]?key|token)[\"']?\\s*[=:]\\s*[\"']?)[^\\s\"',;}]{3,}"),
+            Pattern.compile("(?s)()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)"));
+
+    private Redaction() {}
+
+    static boolean isOne(Path file) {
+        return FILES.matcher(file.getFileName().toString()).matches();
+    }
+
+    static String without(String text) {
+        String left = text;
+        for (Pattern secret : TEXTS) {
+            left = secret.matcher(left).replaceAll("$1" + HIDDEN);
+        }
+        return left;
+    }
+}

@@ -1,0 +1,114 @@
+package org.steelworks.ops.admin.support;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/** An archive of texts that a bug report needs, without secrets; of long files it has the end. */
+public final class SupportBundle implements Closeable {
+    private static final int LONGEST = 2 << 20;
+    private static final int MOST_FILES = 500;
+    /** Of a run; what it learnt and from what stays where it is. */
+    private static final List<String> OF_A_RUN = List.of(
+            "recipe.resolved.yaml",
+            "run.log",
+            "events.jsonl",
+            "metrics.jsonl",
+            "chapters.json",
+            "data.json",
+            "evaluation.log");
+
+    private final ZipOutputStream out;
+    private final List<String> names = new ArrayList<>();
+
+    /** @throws FileAlreadyExistsException where the file is there */
+    public SupportBundle(Path file) throws IOException {
+        this.out =
+                new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW), StandardCharsets.UTF_8);
+    }
+
+    /** Adds a text under a name. */
+    public void add(String name, String text) throws IOException {
+        out.putNextEntry(new ZipEntry(name));
+        out.write(Redaction.without(text).getBytes(StandardCharsets.UTF_8));
+        out.closeEntry();
+        names.add(name);
+    }
+
+    /** Adds the logs and settings of a node's folder, and what its jobs wrote of themselves. */
+    public void addNode(Path node) throws IOException {
+        Path dir = NodeFolder.state(node);
+        addFiles("node", dir, List.of("drained", "workers.pids", "audit.jsonl"));
+        addAll("node/logs", dir.resolve("logs"));
+        for (Path job : list(dir.resolve("jobs"))) {
+            addRun("jobs/" + job.getFileName(), job);
+        }
+    }
+
+    /** Adds what a run wrote of itself, without its data and weights. */
+    public void addRun(String name, Path dir) throws IOException {
+        addFiles(name, dir, OF_A_RUN);
+        addAll(name + "/node-logs", dir.resolve("node").resolve("logs"));
+    }
+
+    private void addFiles(String name, Path dir, List<String> files) throws IOException {
+        for (String file : files) {
+            addEnd(name + "/" + file, dir.resolve(file));
+        }
+    }
+
+    private void addAll(String name, Path dir) throws IOException {
+        for (Path file : list(dir)) {
+            addEnd(name + "/" + file.getFileName(), file);
+        }
+    }
+
+    private static List<Path> list(Path dir) throws IOException {
+        if (!Files.isDirectory(dir)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(dir)) {
+            return files.sorted().toList();
+        }
+    }
+
+    private void addEnd(String name, Path file) throws IOException {
+        if (Files.isRegularFile(file) && !Redaction.isOne(file) && names.size() < MOST_FILES) {
+            add(name, end(file));
+        }
+    }
+
+    private static String end(Path file) throws IOException {
+        try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+            long from = Math.max(0, in.length() - LONGEST);
+            in.seek(from);
+            byte[] bytes = new byte[Math.toIntExact(Math.min(LONGEST, in.length() - from))];
+            in.readFully(bytes);
+            String text = new String(bytes, StandardCharsets.UTF_8);
+            // a secret that is cut in two would not be known for one
+            return from == 0
+                    ? text
+                    : "(the first " + from + " bytes are left out)\n" + text.substring(text.indexOf('\n') + 1);
+        }
+    }
+
+    /** What is in it, in its order. */
+    public List<String> names() {
+        return List.copyOf(names);
+    }
+
+    @Override
+    public void close() throws IOException {
+        out.close();
+    }
+}

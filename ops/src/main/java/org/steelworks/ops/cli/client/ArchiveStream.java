@@ -1,0 +1,199 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.net.HttpURLConnection;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.download.DownloadProtocol;
+
+/**
+ * A job's archive as it arrives from the cluster. It returns only blocks whose checksum matches, and resumes after a broken
+ * connection or a damaged block.
+ */
+final class ArchiveStream extends InputStream {
+    private static final int CHECKSUM_BYTES = 2 * Digest128.BYTES;
+    private static final int MOST_DAMAGED = 3;
+
+    /** The cluster no longer has the version that was being received. */
+    static final class Changed extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        Changed(String reason) {
+            super(reason);
+        }
+    }
+
+    private final Function<String, HttpURLConnection> cluster;
+    private final PrintWriter err;
+    private final Outage outage;
+    private final List<String> notes = new ArrayList<>();
+    private final byte[] buffer = new byte[DownloadProtocol.BLOCK_BYTES + CHECKSUM_BYTES];
+    private final ByteBuffer block = ByteBuffer.wrap(buffer).limit(0);
+    private HttpURLConnection connection;
+    private String waiting = "";
+    private String version;
+    private long size;
+    private long received;
+
+    /** @param cluster sends the request, with more query parameters appended */
+    ArchiveStream(Function<String, HttpURLConnection> cluster, PrintWriter err) throws IOException {
+        this.cluster = cluster;
+        this.err = err;
+        this.outage = new Outage(err, "then the download resumes");
+        try {
+            connect();
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+    }
+
+    long size() {
+        return size;
+    }
+
+    long received() {
+        return received;
+    }
+
+    /** What the cluster says about the archive. */
+    List<String> notes() {
+        return List.copyOf(notes);
+    }
+
+    private void connect() throws IOException, InterruptedException {
+        String query = "&checksums=true" + (version == null ? "" : "&version=" + version + "&offset=" + received);
+        connection = cluster.apply(query);
+        while (connection.getResponseCode() == HttpURLConnection.HTTP_ACCEPTED) {
+            outage.over();
+            String reason = field(connection.getInputStream(), "reason");
+            if (!reason.equals(waiting)) {
+                err.println("Waiting: " + reason + ".");
+                waiting = reason;
+            }
+            TimeUnit.SECONDS.sleep(1);
+            connection = cluster.apply(query);
+        }
+        if (connection.getResponseCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
+            throw new Changed(field(connection.getErrorStream(), "detail"));
+        }
+        if (version == null) {
+            describe();
+        }
+    }
+
+    private static String field(InputStream body, String name) throws IOException {
+        try (body) {
+            return body == null
+                    ? ""
+                    : new ObjectMapper().readTree(body).path(name).asText();
+        }
+    }
+
+    private void describe() {
+        version = connection.getHeaderField("X-Archive-Version");
+        size = connection.getHeaderFieldLong("X-Archive-Bytes", 0);
+        if (version == null || !version.matches("[0-9a-f]+") || size <= 0) {
+            close();
+            throw new CommandFailure(
+                    CommandFailure.UNREACHABLE, "the response is not a Steelworks download: check --cluster");
+        }
+        for (int i = 0; connection.getHeaderField(i) != null; i++) {
+            if ("X-Archive-Note".equalsIgnoreCase(connection.getHeaderFieldKey(i))) {
+                notes.add(URLDecoder.decode(connection.getHeaderField(i), StandardCharsets.UTF_8));
+            }
+        }
+    }
+
+    @Override
+    public int read() throws IOException {
+        return fill() ? block.get() & 0xff : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        if (length > 0 && !fill()) {
+            return -1;
+        }
+        int count = Math.min(length, block.remaining());
+        block.get(into, offset, count);
+        return count;
+    }
+
+    /** False at the archive's end. */
+    private boolean fill() throws Changed {
+        try {
+            for (int damaged = 0; !block.hasRemaining() && received < size; ) {
+                try {
+                    if (!receive() && ++damaged == MOST_DAMAGED) {
+                        throw new CommandFailure(
+                                CommandFailure.FAILED,
+                                "the block at byte " + received + " arrived damaged " + MOST_DAMAGED
+                                        + " times: check the network and any proxy between here and the cluster");
+                    }
+                } catch (Changed e) {
+                    throw e;
+                } catch (IOException e) {
+                    lost(new CommandFailure(
+                            CommandFailure.UNREACHABLE,
+                            "the download broke off at byte " + received + " (" + e.getMessage() + "): try again",
+                            e));
+                } catch (CommandFailure e) {
+                    lost(e);
+                }
+            }
+        } catch (InterruptedException e) {
+            throw interrupted(e);
+        }
+        return block.hasRemaining();
+    }
+
+    private void lost(CommandFailure failure) throws InterruptedException {
+        close();
+        outage.lost(failure);
+    }
+
+    /** Receives the next block; false if it is damaged. */
+    private boolean receive() throws IOException, InterruptedException {
+        if (connection == null) {
+            connect();
+        }
+        int length = (int) Math.min(DownloadProtocol.BLOCK_BYTES, size - received);
+        if (connection.getInputStream().readNBytes(buffer, 0, length + CHECKSUM_BYTES) < length + CHECKSUM_BYTES) {
+            throw new EOFException("the connection was closed");
+        }
+        String checksum = new String(buffer, length, CHECKSUM_BYTES, StandardCharsets.US_ASCII);
+        if (!Digest128.of(ByteBuffer.wrap(buffer, 0, length)).hex().equals(checksum)) {
+            err.println("The block at byte " + received + " arrived damaged.");
+            close();
+            return false;
+        }
+        outage.over();
+        block.clear().limit(length);
+        received += length;
+        return true;
+    }
+
+    private static CommandFailure interrupted(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new CommandFailure(CommandFailure.INTERRUPTED, "the download was interrupted", cause);
+    }
+
+    @Override
+    public void close() {
+        if (connection != null) {
+            connection.disconnect();
+            connection = null;
+        }
+    }
+}

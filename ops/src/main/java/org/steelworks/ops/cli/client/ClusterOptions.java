@@ -1,0 +1,80 @@
+package org.steelworks.ops.cli.client;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.ops.cli.console.CommandFailure;
+import picocli.CommandLine.Option;
+
+/** Which cluster a command talks to, and as whom. */
+public final class ClusterOptions {
+    private static final String VARIABLE = "STEEL_CLUSTER";
+    private static final String LOCAL = "http://127.0.0.1:7600";
+
+    @Option(
+            names = "--cluster",
+            paramLabel = "URL",
+            description = "The cluster (default: the variable STEEL_CLUSTER, else " + LOCAL
+                    + "). Of several control nodes, separated by commas, the first that answers is taken.")
+    private String cluster;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "File with the token (default: the variable STEEL_TOKEN, else ~/.config/steel/token).")
+    private Path tokenFile;
+
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description =
+                    "Certificate of the authority that an https cluster's is of: ca.pem in the folder of its control"
+                            + " node (default: the variable STEEL_CA, else those that Java trusts).")
+    private Path authority;
+
+    /** A client of that cluster; nothing is asked yet. */
+    public ApiClient client() throws IOException {
+        return new ApiClient(
+                addresses(cluster, System.getenv(VARIABLE)),
+                UserToken.find(tokenFile),
+                TrustedAuthority.find(authority));
+    }
+
+    /** The addresses of its control nodes. */
+    static List<URI> addresses(String option, String variable) {
+        boolean named = variable != null && !variable.isBlank();
+        String given = option != null ? option : named ? variable : LOCAL;
+        return Stream.of(given.split(","))
+                .map(one -> option != null ? address(one.strip(), null) : address(null, one))
+                .toList();
+    }
+
+    /**
+     * The address of the cluster.
+     *
+     * @param option as given, null for none
+     * @param variable of the environment, null or blank for none
+     */
+    static URI address(String option, String variable) {
+        boolean named = variable != null && !variable.isBlank();
+        String given = option != null ? option : named ? variable.strip() : LOCAL;
+        String origin = option != null ? "--cluster" : VARIABLE;
+        try {
+            URI uri = URI.create(given.endsWith("/") ? given.substring(0, given.length() - 1) : given);
+            boolean http = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+            if (http && uri.getHost() != null && uri.getQuery() == null) {
+                return uri;
+            }
+        } catch (IllegalArgumentException e) {
+            throw wrong(origin, given, e);
+        }
+        throw wrong(origin, given, null);
+    }
+
+    private static CommandFailure wrong(String origin, String given, Throwable cause) {
+        return new CommandFailure(
+                CommandFailure.USAGE, origin + " '" + given + "' is no address: give one such as " + LOCAL, cause);
+    }
+}

@@ -1,0 +1,137 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.cli.model.ExportCommand;
+import org.steelworks.ops.jobs.hub.Hub;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel download}. */
+@Command(
+        name = "download",
+        description = "Fetch a job's newest model as a Hugging Face folder, or its results.",
+        mixinStandardHelpOptions = true)
+public final class DownloadCommand implements Callable<Integer> {
+    private static final Set<String> ENDED = Set.of("succeeded", "stopped", "failed");
+    private static final int MOST_RESTARTS = 5;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin
+    private ClusterOptions cluster;
+
+    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
+    private String id;
+
+    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Folder to create.")
+    private Path out;
+
+    @Option(names = "--wait", description = "Wait until the job ends. Nothing is downloaded unless the job succeeds.")
+    private boolean wait;
+
+    @Option(
+            names = "--dtype",
+            paramLabel = "TYPE",
+            description = "Type of a model's weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
+    private String dtype = "float32";
+
+    @Option(names = "--name", paramLabel = "TEXT", description = "Name on the model's card (default: DIR's name).")
+    private String name;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        ExportCommand.dtype(dtype);
+        Path target = out.toAbsolutePath().normalize();
+        DownloadFolder.requireAbsent(target);
+        ApiClient client = cluster.client();
+        JsonNode job = wait ? awaitSuccess(client) : client.job(id);
+        for (int restarts = 0; ; restarts++) {
+            try {
+                download(client, target);
+                break;
+            } catch (ArchiveStream.Changed e) {
+                if (restarts == MOST_RESTARTS) {
+                    throw new CommandFailure(
+                            CommandFailure.FAILED, e.getMessage() + ": try again after the job has ended", e);
+                }
+                err().println("Starting again: " + e.getMessage() + ".");
+            }
+        }
+        if (!state(job).equals("succeeded")) {
+            err().println("The job has not finished; its state was " + state(job) + " when the download started.");
+        }
+        spec.commandLine().getOut().println(target);
+        return 0;
+    }
+
+    private void download(ApiClient client, Path target) throws IOException {
+        String title = name == null ? target.getFileName().toString() : name;
+        String query = "dtype=" + dtype + "&name=" + URLEncoder.encode(title, StandardCharsets.UTF_8);
+        try (ArchiveStream archive = new ArchiveStream(more -> client.download(id, query + more), err());
+                DownloadFolder folder = new DownloadFolder(target, archive.size())) {
+            archive.notes().forEach(err()::println);
+            String total = Hub.size(archive.size());
+            int files;
+            try (ProgressLine line = Invocation.of(spec).progress("downloading")) {
+                files = folder.unpack(
+                        archive,
+                        () -> line.show(
+                                archive.received(), archive.size(), Hub.size(archive.received()) + " of " + total));
+            }
+            err().println("Downloaded and verified " + files + (files == 1 ? " file, " : " files, ") + total + ".");
+        }
+    }
+
+    private JsonNode awaitSuccess(ApiClient client) throws InterruptedException {
+        JsonNode job = client.job(id);
+        Outage outage = new Outage(err(), "then the wait continues");
+        if (!ENDED.contains(state(job))) {
+            err().println("Waiting for job " + id + " to end.");
+        }
+        try (ProgressLine line = Invocation.of(spec).progress("waiting")) {
+            while (!ENDED.contains(state(job))) {
+                line.show(
+                        job.path("step").asLong(), Math.max(1, job.path("steps").asLong()), state(job));
+                TimeUnit.SECONDS.sleep(1);
+                try {
+                    job = client.job(id);
+                    outage.over();
+                } catch (CommandFailure e) {
+                    outage.lost(e);
+                }
+            }
+        }
+        if (!state(job).equals("succeeded")) {
+            String reason = job.path("reason").asText();
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "job " + id + " " + state(job) + (reason.isEmpty() ? "" : ": " + reason)
+                            + ". Without --wait, steel download fetches what the job has produced so far");
+        }
+        return job;
+    }
+
+    private static String state(JsonNode job) {
+        return job.path("state").asText();
+    }
+
+    private PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+}

@@ -1,0 +1,41 @@
+package org.steelworks.ops.cli.client;
+
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel drain}. */
+@Command(
+        name = "drain",
+        description = "Take a node's workers out of their runs, before its machine is switched off.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The node stays drained when it is started again, until  steel drain NODE --undo.  steel status shows when its"
+                    + " workers have left."
+        })
+public final class DrainCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin
+    private ClusterOptions cluster;
+
+    @Parameters(index = "0", paramLabel = "NODE", description = "Name of the node, as steel status shows it.")
+    private String node;
+
+    @Option(names = "--undo", description = "Let them work again.")
+    private boolean undo;
+
+    @Override
+    public Integer call() throws IOException {
+        String told = cluster.client().drain(node, !undo).path("reason").asText();
+        spec.commandLine().getErr().println(Character.toUpperCase(told.charAt(0)) + told.substring(1));
+        return 0;
+    }
+}

@@ -1,0 +1,60 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.recipe.RecipeUses;
+import org.steelworks.core.recipe.Setting;
+
+/** The paths that a job of a recipe reads. Outputs, hub models and the words of a reward command are not among them. */
+final class RecipeInputs {
+    private RecipeInputs() {}
+
+    static List<Path> of(Recipe recipe) {
+        return uses(recipe).map(RecipeUse.File::path).toList();
+    }
+
+    private static Stream<RecipeUse.File> uses(Recipe recipe) {
+        RecipeUses.StageFiles none = (key, file, parser) -> {
+            throw new IllegalStateException("a resolved recipe names the file of " + key);
+        };
+        return RecipeUses.of(recipe.resolvedYaml(), "recipe", Path.of("/"), none).stream()
+                .filter(RecipeUse.File.class::isInstance)
+                .map(RecipeUse.File.class::cast)
+                .filter(file ->
+                        file.purpose() != RecipeUse.Purpose.OUTPUT && file.hub().isEmpty());
+    }
+
+    /** The recipe whose text names other paths for some inputs. Its {@link Recipe#spec} keeps the local ones. */
+    static Recipe moved(Recipe recipe, Map<String, String> places) {
+        return moved(recipe, "", uses(recipe).map(RecipeUse.File::key).collect(Collectors.toSet()), places);
+    }
+
+    private static Recipe moved(Recipe recipe, String prefix, Set<String> keys, Map<String, String> places) {
+        List<Setting> settings = recipe.settings().stream()
+                .map(setting -> keys.contains(prefix + setting.key()) ? moved(setting, places) : setting)
+                .toList();
+        List<Recipe> stages = IntStream.range(0, recipe.stages().size())
+                .mapToObj(i -> moved(recipe.stages().get(i), "stages." + (i + 1) + ".", keys, places))
+                .toList();
+        return new Recipe(recipe.spec(), settings, stages);
+    }
+
+    /** A resolved recipe writes each path as a JSON string. */
+    private static Setting moved(Setting setting, Map<String, String> places) {
+        String text = setting.text();
+        for (Map.Entry<String, String> place : places.entrySet()) {
+            text = text.replace(
+                    TextNode.valueOf(place.getKey()).toString(),
+                    TextNode.valueOf(place.getValue()).toString());
+        }
+        return new Setting(setting.key(), text, setting.origin(), setting.hub(), setting.notOnHub());
+    }
+}

@@ -1,0 +1,163 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.recipe.RecipeWarnings;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel submit}: a recipe, resolved here, as a job of a cluster. */
+@Command(
+        name = "submit",
+        description = {
+            "Submit a recipe to a cluster and print the job's id.",
+            "Local files and folders that the job cannot read in place are uploaded first."
+        },
+        mixinStandardHelpOptions = true)
+public final class SubmitCommand implements Callable<Integer> {
+    private static final Pattern PLACE = Pattern.compile("(?m)^recipe:([0-9]{1,6})");
+    private static final String ORIGIN = "  # ";
+
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin
+    private RecipeOptions recipe;
+
+    @Mixin
+    private ClusterOptions cluster;
+
+    @Mixin
+    private UploadOptions uploads;
+
+    @Option(
+            names = "--key",
+            paramLabel = "K",
+            description = "A word of your own: submitting again with it gives the same job, not a second one.")
+    private String key;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "Folder of the run's files (default: one in the folder of the cluster).")
+    private Path dir;
+
+    @Option(names = "--name", paramLabel = "NAME", description = "Name of the job (default: that of the recipe file).")
+    private String name;
+
+    @Option(
+            names = "--priority",
+            paramLabel = "P",
+            description = "Higher ones start first (default: ${DEFAULT-VALUE}).")
+    private int priority;
+
+    @Option(names = "--follow", description = "Print its log on standard error until it has ended.")
+    private boolean follow;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
+        HubRecipes.warnOfMissing(spec, read);
+        ApiClient client = cluster.client();
+        Recipe sent = RecipeInputs.moved(read, uploads.upload(client, RecipeInputs.of(read)));
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        body.put("recipe", sent.resolvedYaml());
+        body.put("name", name != null ? name : stem(recipe.file()));
+        body.put("priority", priority);
+        if (dir != null) {
+            body.put("dir", dir.toAbsolutePath().normalize().toString());
+        }
+        JsonNode job = submitted(client, body, sent);
+        job.path("unchecked")
+                .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
+        String id = job.path("id").asText();
+        spec.commandLine().getOut().println(id);
+        spec.commandLine().getOut().flush();
+        RecipeWarnings.print(read, id, status(client), spec.commandLine().getErr());
+        return follow ? follow(client, id) : 0;
+    }
+
+    /** The job is submitted, so a cluster that does not give its status is no failure. */
+    private static JsonNode status(ApiClient client) {
+        try {
+            return client.status();
+        } catch (CommandFailure e) {
+            return JsonNodeFactory.instance.objectNode();
+        }
+    }
+
+    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read) {
+        try {
+            return client.submit(body, key);
+        } catch (CommandFailure refused) {
+            Recipe earlier = TemplateDefault.ofEarlierVersions(read);
+            if (refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")
+                    && !earlier.resolvedYaml().equals(read.resolvedYaml())) {
+                // an earlier version may have submitted this recipe; the key is taken, so no job is created
+                return submitted(client, body.put("recipe", earlier.resolvedYaml()), earlier);
+            }
+            throw new CommandFailure(refused.exitCode(), placed(refused.getMessage(), read), refused);
+        }
+    }
+
+    /** The cluster counts lines in the resolved text, which its user has not seen: those of the file take their place. */
+    static String placed(String message, Recipe read) {
+        String[] lines = read.withOrigins().split("\n");
+        return PLACE.matcher(message).replaceAll(place -> {
+            int line = Integer.parseInt(place.group(1)) - 1;
+            int origin = line < lines.length ? lines[line].lastIndexOf(ORIGIN) : -1;
+            return Matcher.quoteReplacement(
+                    origin < 0
+                            ? place.group()
+                            : lines[line].substring(origin + ORIGIN.length()).replaceFirst("^file ", ""));
+        });
+    }
+
+    private static String stem(Path file) {
+        String whole = file.getFileName().toString();
+        int dot = whole.lastIndexOf('.');
+        return dot > 0 ? whole.substring(0, dot) : whole;
+    }
+
+    private int follow(ApiClient client, String id) throws InterruptedException {
+        JsonNode end = new LogFollower(
+                        client,
+                        id,
+                        spec.commandLine().getErr(),
+                        spec.commandLine().getErr())
+                .follow();
+        String state = end.path("state").asText();
+        if (state.equals("failed")) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "job " + id + " failed at " + place(end) + ": "
+                            + end.path("reason").asText());
+        }
+        spec.commandLine()
+                .getErr()
+                .println("Job " + id + " " + state + " at " + place(end) + ", files in "
+                        + end.path("dir").asText());
+        return 0;
+    }
+
+    private static String place(JsonNode job) {
+        return RunKind.of(job.path("kind").asText()).progress() + " "
+                + job.path("step").asLong();
+    }
+}

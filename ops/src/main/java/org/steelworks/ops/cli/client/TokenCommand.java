@@ -1,0 +1,150 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import org.steelworks.ops.cli.console.TimeSpan;
+import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.node.http.Role;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel token}: who may do what in a cluster. */
+@Command(
+        name = "token",
+        description = "Make, list or revoke tokens of a cluster; needs an administrator's.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "(create | ls | revoke)")
+public final class TokenCommand implements Runnable {
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "say what to do with tokens: create, ls or revoke");
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Make a token and print it; it is not kept and cannot be shown again.",
+                "Every control node of the cluster takes it within 5 seconds.",
+                "",
+                "viewer     sees everything",
+                "submitter  submits jobs, too",
+                "operator   stops, resumes, scales and deletes jobs, changes their data, restarts workers, drains nodes, too",
+                "admin      makes and revokes tokens, too"
+            },
+            mixinStandardHelpOptions = true)
+    int create(
+            @Mixin ClusterOptions cluster,
+            @Option(
+                            names = "--role",
+                            required = true,
+                            paramLabel = "R",
+                            description = "viewer, submitter, operator or admin.")
+                    Role role,
+            @Option(
+                            names = "--name",
+                            required = true,
+                            paramLabel = "N",
+                            description = "Who or what it is for; shown in lists and logs.")
+                    String name,
+            @Option(
+                            names = "--expires",
+                            paramLabel = "TIME",
+                            converter = TimeSpan.Converter.class,
+                            description =
+                                    "Until when it is valid, from now: 30d, 12h, 45m or 90s (default: until it is revoked).")
+                    TimeSpan expires,
+            @Option(
+                            names = "--jobs",
+                            paramLabel = "N",
+                            description = "Jobs that may be queued or run at once, a pipeline with its stages being one"
+                                    + " (default: any number).")
+                    Integer jobs,
+            @Option(
+                            names = "--workers",
+                            paramLabel = "N",
+                            description = "Workers that its runs may have together (default: any number).")
+                    Integer workers,
+            @Option(
+                            names = "--upload-quota",
+                            paramLabel = "SIZE",
+                            description = "What its uploads may take together, such as 500MiB or 200GiB (default: the"
+                                    + " setting steel.uploads.quota).")
+                    String uploadQuota)
+            throws IOException {
+        ObjectNode body =
+                JsonNodeFactory.instance.objectNode().put("name", name).put("role", role.word());
+        if (expires != null) {
+            body.put("expires_seconds", expires.seconds());
+        }
+        if (jobs != null) {
+            body.put("jobs", atLeastOne("--jobs", jobs));
+        }
+        if (workers != null) {
+            body.put("workers", atLeastOne("--workers", workers));
+        }
+        if (uploadQuota != null) {
+            body.put(
+                    "upload_bytes",
+                    ByteSize.parse(uploadQuota)
+                            .orElseThrow(() -> new ParameterException(
+                                    spec.commandLine(),
+                                    "--upload-quota is '" + uploadQuota
+                                            + "': give a whole number with MiB, GiB or TiB")));
+        }
+        JsonNode made = cluster.client().makeToken(body);
+        spec.commandLine().getOut().println(made.path("token").asText());
+        spec.commandLine()
+                .getErr()
+                .println("Token " + made.path("id").asText() + " for " + name + " as " + role.word()
+                        + (made.path("expires").isNull()
+                                ? ""
+                                : ", until " + made.path("expires").asText())
+                        + ". Keep it now: it is shown this once. Whoever has it sets STEEL_TOKEN to it");
+        return 0;
+    }
+
+    private int atLeastOne(String option, int number) {
+        if (number < 1) {
+            throw new ParameterException(
+                    spec.commandLine(), option + " is " + number + ": give 1 or more, or leave it out for any number");
+        }
+        return number;
+    }
+
+    @Command(name = "ls", description = "List the tokens that are valid.", mixinStandardHelpOptions = true)
+    int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "As JSON.") boolean json)
+            throws IOException {
+        JsonNode tokens = cluster.client().tokens();
+        if (json) {
+            spec.commandLine().getOut().println(tokens.toPrettyString());
+        } else {
+            ClusterTable.tokens(tokens.path("tokens"), spec.commandLine().getOut());
+        }
+        return 0;
+    }
+
+    @Command(
+            name = "revoke",
+            description = "End a token; every control node refuses it within 5 seconds.",
+            mixinStandardHelpOptions = true)
+    int revoke(
+            @Mixin ClusterOptions cluster,
+            @Parameters(paramLabel = "ID", description = "The token's id, as steel token ls shows it.") String id)
+            throws IOException {
+        JsonNode revoked = cluster.client().revokeToken(id);
+        spec.commandLine()
+                .getErr()
+                .println("Token " + id + " (" + revoked.path("name").asText() + ") is no longer valid");
+        return 0;
+    }
+}

@@ -1,0 +1,59 @@
+package org.steelworks.ops.cli.client;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.util.Collection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.steelworks.ops.cli.console.CommandFailure;
+
+/** Whom a command trusts that talks to a cluster by HTTPS. */
+final class TrustedAuthority {
+    private static final String VARIABLE = "STEEL_CA";
+
+    private TrustedAuthority() {}
+
+    /** The file given, else the one that the environment names; null where there is neither, for those Java trusts. */
+    static SSLContext find(Path given, String variable) {
+        if (given != null) {
+            return of(given, "--ca");
+        }
+        return variable == null || variable.isBlank() ? null : of(Path.of(variable.strip()), VARIABLE);
+    }
+
+    static SSLContext find(Path given) {
+        return find(given, System.getenv(VARIABLE));
+    }
+
+    private static SSLContext of(Path file, String origin) {
+        try (InputStream in = Files.newInputStream(file)) {
+            Collection<? extends Certificate> certificates =
+                    CertificateFactory.getInstance("X.509").generateCertificates(in);
+            if (certificates.isEmpty()) {
+                throw new GeneralSecurityException("there is no certificate in it");
+            }
+            KeyStore trusted = KeyStore.getInstance("PKCS12");
+            trusted.load(null, null);
+            for (Certificate certificate : certificates) {
+                trusted.setCertificateEntry("authority-" + trusted.size(), certificate);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(trusted);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (IOException | GeneralSecurityException e) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    origin + " " + file + " cannot be read as the certificate of an authority (" + e.getMessage()
+                            + "): take the file ca.pem from the folder of the control node",
+                    e);
+        }
+    }
+}

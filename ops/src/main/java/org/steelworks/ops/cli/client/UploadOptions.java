@@ -1,0 +1,122 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.jobs.upload.LocalFiles;
+import org.steelworks.ops.jobs.upload.UploadManifest;
+import org.steelworks.ops.jobs.upload.UploadRefused;
+import org.steelworks.ops.node.http.ErrorCode;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Decides which of the paths that a command names must be uploaded, and uploads them. */
+public final class UploadOptions {
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
+    @Option(
+            names = "--no-upload",
+            description =
+                    "Upload nothing: the job reads every path on the cluster (default: upload the local files that"
+                            + " the job cannot read in place).")
+    private boolean never;
+
+    /**
+     * Uploads the paths that exist here and that a job cannot read in place.
+     *
+     * @param paths absolute and normalized
+     * @return for each path that was uploaded, its path on the cluster
+     */
+    public Map<String, String> upload(ApiClient client, Collection<Path> paths)
+            throws IOException, InterruptedException {
+        List<LocalFiles> needed = new ArrayList<>();
+        for (Path path : paths.stream().distinct().toList()) {
+            if (never || !Files.exists(path)) {
+                continue;
+            }
+            JsonNode there;
+            try {
+                there = client.inPlace(path, LocalFiles.identity(path));
+            } catch (CommandFailure failure) {
+                if (Uploader.is(failure, ErrorCode.NO_SUCH_ROUTE)) {
+                    // an earlier release takes no uploads
+                    return Map.of();
+                }
+                throw failure;
+            }
+            long quota = there.path("quota_bytes").asLong();
+            toUpload(path, there).ifPresent(local -> needed.add(withinQuota(local, quota)));
+        }
+        try {
+            return new Uploader(command, client).send(needed);
+        } catch (UploadRefused e) {
+            throw refused(e);
+        }
+    }
+
+    /** Refuses before hours are spent on hashing. */
+    private static LocalFiles withinQuota(LocalFiles local, long quota) {
+        if (local.bytes() > quota) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "cannot upload: " + local.root() + " has " + ByteSize.text(local.bytes())
+                            + ", more than the token's quota of " + ByteSize.text(quota)
+                            + ". Ask an administrator to raise steel.uploads.quota, or give --no-upload if the cluster has"
+                            + " a copy");
+        }
+        return local;
+    }
+
+    /** What cannot be uploaded at all is read in place if the cluster has that path. */
+    private static Optional<LocalFiles> toUpload(Path path, JsonNode there) throws IOException {
+        if (there.path("same_file").asBoolean()) {
+            return Optional.empty();
+        }
+        try {
+            refuseRun(path);
+            LocalFiles local = LocalFiles.list(path, UploadManifest.MAX_FILES);
+            if (local.files().isEmpty()) {
+                throw new UploadRefused(UploadRefused.Reason.INVALID, path + " has no files", "Correct the path");
+            }
+            return local.listing().equals(there.path("listing").asText()) ? Optional.empty() : Optional.of(local);
+        } catch (UploadRefused e) {
+            if (there.path("readable").asBoolean()) {
+                return Optional.empty();
+            }
+            throw refused(e);
+        }
+    }
+
+    /** A checkpoint needs the tokenizer and chat template of its run, and a run names further paths of this machine. */
+    private static void refuseRun(Path path) throws UploadRefused {
+        Optional<Path> run = Stream.iterate(path, folder -> folder != null, Path::getParent)
+                .limit(3)
+                .filter(folder -> folder.equals(path) || path.startsWith(folder.resolve(CheckpointLocation.FOLDER)))
+                .filter(folder -> Files.exists(folder.resolve(RunFolder.RECIPE))
+                        && Files.isDirectory(folder.resolve(CheckpointLocation.FOLDER)))
+                .findFirst();
+        if (run.isPresent()) {
+            throw new UploadRefused(
+                    UploadRefused.Reason.INVALID,
+                    path + " is a training run or its checkpoint",
+                    "Export its model with steel export " + path + " --out DIR, and name DIR instead");
+        }
+    }
+
+    private static CommandFailure refused(UploadRefused e) {
+        return new CommandFailure(CommandFailure.USAGE, "cannot upload: " + e.getMessage() + ". " + e.hint(), e);
+    }
+}

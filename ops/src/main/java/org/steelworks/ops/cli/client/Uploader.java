@@ -1,0 +1,233 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.jobs.upload.LocalFiles;
+import org.steelworks.ops.jobs.upload.UploadManifest;
+import org.steelworks.ops.node.http.ErrorCode;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Sends files and folders to a cluster, shows the progress on standard error, and resumes transfers that break off. */
+final class Uploader {
+    /** Failures in a row with no byte stored between them. The pauses double from 1 s, to about a minute in all. */
+    private static final int RETRIES = 6;
+
+    private static final Duration WHILE_BUSY = Duration.ofSeconds(1);
+
+    private record Upload(LocalFiles local, UploadManifest manifest) {}
+
+    private final CommandSpec command;
+    private final ApiClient client;
+
+    Uploader(CommandSpec command, ApiClient client) {
+        this.command = command;
+        this.client = client;
+    }
+
+    /** @return for each local path, the path of its upload on the cluster */
+    Map<String, String> send(List<LocalFiles> all) throws IOException, InterruptedException {
+        List<Upload> uploads = new ArrayList<>();
+        for (LocalFiles local : all) {
+            uploads.add(new Upload(local, hashed(local)));
+        }
+        List<Upload> unfinished = new ArrayList<>();
+        Map<String, String> places = new LinkedHashMap<>();
+        try {
+            // all are announced first, so that a quota or a full disk refuses them before a byte is sent
+            for (Upload upload : uploads) {
+                if (announce(upload)) {
+                    unfinished.add(upload);
+                }
+            }
+            for (Upload upload : uploads) {
+                Path root = upload.local().root();
+                places.put(root.toString(), complete(upload) + "/" + root.getFileName());
+                unfinished.remove(upload);
+            }
+            return places;
+        } catch (CommandFailure failure) {
+            if (failure.exitCode() != CommandFailure.UNREACHABLE && failure.exitCode() != CommandFailure.INTERRUPTED) {
+                unfinished.forEach(upload -> discard(upload, failure));
+            }
+            throw failure;
+        }
+    }
+
+    private UploadManifest hashed(LocalFiles local) throws IOException {
+        long total = local.bytes();
+        long[] done = {0};
+        try (ProgressLine line =
+                Invocation.of(command).progress("reading " + local.root().getFileName())) {
+            return local.manifest(read -> line.show(done[0] += read, total, ByteSize.text(total)));
+        }
+    }
+
+    /** Whether the cluster may lack something of it. */
+    private boolean announce(Upload upload) throws IOException {
+        try {
+            return !declare(upload).path("missing").isEmpty();
+        } catch (CommandFailure failure) {
+            if (failure.exitCode() == CommandFailure.UNREACHABLE) {
+                return true;
+            }
+            throw named(upload, failure, "");
+        }
+    }
+
+    private JsonNode declare(Upload upload) throws IOException {
+        byte[] json = upload.manifest().json();
+        return client.stream(
+                "POST", ApiClient.UPLOADS, new WatchedBody(new ByteArrayInputStream(json), json.length, sent -> {}));
+    }
+
+    private void discard(Upload upload, CommandFailure cause) {
+        try {
+            client.removeUpload(upload.manifest().id());
+        } catch (CommandFailure e) {
+            // it expires
+            cause.addSuppressed(e);
+        }
+    }
+
+    /** @return the upload's folder on the cluster */
+    private String complete(Upload upload) throws IOException, InterruptedException {
+        long total = upload.manifest().bytes();
+        long stored = -1;
+        int failures = 0;
+        String name = upload.local().root().getFileName().toString();
+        try (ProgressLine line = Invocation.of(command).progress("uploading " + name)) {
+            while (true) {
+                try {
+                    JsonNode state = declare(upload);
+                    long done = total - missingBytes(state);
+                    if (stored < 0) {
+                        note(introduction(upload, state, done));
+                    }
+                    if (done > stored) {
+                        stored = done;
+                        failures = 0;
+                    }
+                    if (state.path("complete").asBoolean()) {
+                        return state.path("path").asText();
+                    }
+                    if (state.path("busy").asBoolean()) {
+                        line.show(
+                                done, total, done < total ? "waiting for another transfer" : "copying to other nodes");
+                        TimeUnit.MILLISECONDS.sleep(WHILE_BUSY.toMillis());
+                    } else {
+                        sendMissing(upload, state, line);
+                    }
+                } catch (CommandFailure failure) {
+                    pauseOrFail(upload, failure, failures++);
+                }
+            }
+        }
+    }
+
+    private static long missingBytes(JsonNode state) {
+        long bytes = 0;
+        for (JsonNode file : state.path("missing")) {
+            bytes += file.path("bytes").asLong() - file.path("offset").asLong();
+        }
+        return bytes;
+    }
+
+    private static String introduction(Upload upload, JsonNode state, long done) {
+        int files = upload.manifest().files().size();
+        String what = upload.local().root() + " (" + (files == 1 ? "" : files + " files, ")
+                + ByteSize.text(upload.manifest().bytes()) + ")";
+        if (state.path("missing").isEmpty()) {
+            return "Already uploaded: " + what;
+        }
+        return "Uploading " + what + (done == 0 ? "" : "; the cluster already has " + ByteSize.text(done));
+    }
+
+    private void sendMissing(Upload upload, JsonNode state, ProgressLine line) throws IOException {
+        long total = upload.manifest().bytes();
+        long done = total - missingBytes(state);
+        for (JsonNode missing : state.path("missing")) {
+            // only announced files are sent, whatever path the answer names
+            UploadManifest.Entry file = upload.manifest()
+                    .entry(missing.path("path").asText())
+                    .orElseThrow(() -> new IOException("the cluster asks for a file that is not part of the upload"));
+            long offset = missing.path("offset").asLong();
+            long before = done;
+            Path path = upload.local().file(file.path());
+            try (FileChannel content = FileChannel.open(path)) {
+                if (content.size() != file.bytes()) {
+                    throw new CommandFailure(CommandFailure.USAGE, path + " changed while it was sent. Submit again");
+                }
+                client.stream(
+                        "PUT",
+                        ApiClient.UPLOADS + "/" + upload.manifest().id() + "/files/" + file.sha256() + "?offset="
+                                + offset,
+                        new WatchedBody(
+                                Channels.newInputStream(content.position(offset)),
+                                file.bytes() - offset,
+                                sent -> line.show(
+                                        before + sent,
+                                        total,
+                                        ByteSize.text(before + sent) + " of " + ByteSize.text(total))));
+            } catch (CommandFailure failure) {
+                // after a power cut the part that the cluster kept may be wrong; it has been discarded now
+                if (offset == 0 || !is(failure, ErrorCode.WRONG_CONTENT)) {
+                    throw failure;
+                }
+            }
+            done += file.bytes() - offset;
+        }
+    }
+
+    private void pauseOrFail(Upload upload, CommandFailure failure, int failures) throws InterruptedException {
+        boolean passing = failure.exitCode() == CommandFailure.UNREACHABLE
+                || Stream.of(ErrorCode.UPLOAD_CONFLICT, ErrorCode.NO_SUCH_UPLOAD, ErrorCode.TOO_SLOW)
+                        .anyMatch(code -> is(failure, code));
+        if (!passing) {
+            throw named(upload, failure, "");
+        }
+        if (failures == RETRIES) {
+            throw new CommandFailure(
+                    CommandFailure.UNREACHABLE,
+                    named(upload, failure, ". Repeat the command to resume the upload")
+                            .getMessage(),
+                    failure);
+        }
+        if (failures == 0) {
+            note("The upload was interrupted; trying to resume it");
+        }
+        TimeUnit.SECONDS.sleep(1L << failures);
+    }
+
+    static boolean is(CommandFailure failure, ErrorCode code) {
+        return failure.getMessage().contains("[" + code.number() + "]");
+    }
+
+    private static CommandFailure named(Upload upload, CommandFailure failure, String more) {
+        return new CommandFailure(
+                failure.exitCode(),
+                upload.local().root() + " was not uploaded: " + failure.getMessage() + more,
+                failure);
+    }
+
+    private void note(String sentence) {
+        if (!Invocation.of(command).quiet()) {
+            command.commandLine().getErr().println(sentence);
+            command.commandLine().getErr().flush();
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintWriter;
+import java.util.concurrent.TimeUnit;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.node.wiring.EndSignals;
+
+/** Has a cluster verify the steps of one of its jobs, and waits for the verdict. A signal stops that. */
+public final class VerifyFollower {
+    private static final long LOOK_AGAIN_MS = 300;
+
+    private final ApiClient client;
+    private final String run;
+    private final PrintWriter out;
+    private final PrintWriter notes;
+
+    public VerifyFollower(ApiClient client, String run, PrintWriter out, PrintWriter notes) {
+        this.client = client;
+        this.run = run;
+        this.out = out;
+        this.notes = notes;
+    }
+
+    /**
+     * Whether a word names a job that has steps.
+     *
+     * @param word such as {@code pretrain-0003}
+     */
+    public static boolean isJob(String word) {
+        int dash = word.lastIndexOf('-');
+        return dash > 0
+                && word.substring(dash + 1).matches("[0-9]{1,18}")
+                && RunKind.of(word.substring(0, dash)).key().equals(word.substring(0, dash));
+    }
+
+    /**
+     * Submits the job that verifies, and follows it.
+     *
+     * @param to null for the newest step
+     * @return the exit code
+     */
+    public int verify(long from, Long to, ProgressLine progress) throws InterruptedException {
+        JsonNode trained = client.job(run);
+        if (!RunKind.of(trained.path("kind").asText()).trains()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "job " + run + " is of kind " + trained.path("kind").asText()
+                            + ", which has no ledger: name a job that trains");
+        }
+        ObjectNode steps = JsonNodeFactory.instance
+                .objectNode()
+                .put("run", trained.path("dir").asText())
+                .put("from", from);
+        if (to != null) {
+            steps.put("to", to);
+        }
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        body.put("recipe", "kind: verify\nverify: " + steps + "\n").put("name", "ledger of " + run);
+        try (EndSignals signals = EndSignals.take()) {
+            String id = client.submit(body, null).path("id").asText();
+            notes.println("job " + id + " verifies " + run);
+            try {
+                return verdict(id, follow(id, progress, signals));
+            } catch (EndSignals.EndAsked asked) {
+                stop(id);
+                return asked.exitCode();
+            }
+        }
+    }
+
+    private JsonNode follow(String id, ProgressLine progress, EndSignals signals) throws InterruptedException {
+        Outage outage = new Outage(notes, "the job goes on meanwhile");
+        while (true) {
+            signals.check();
+            try {
+                JsonNode job = client.job(id);
+                outage.over();
+                if (LogFollower.ended(job)) {
+                    return job;
+                }
+                long done = job.path("step").asLong();
+                long total = job.path("steps").asLong();
+                if (total > 0) {
+                    progress.show(done, total, done + "/" + total + " steps");
+                }
+                TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MS);
+            } catch (CommandFailure failure) {
+                outage.lost(failure);
+            }
+        }
+    }
+
+    private void stop(String id) {
+        try {
+            client.change(id, "stop", JsonNodeFactory.instance.objectNode());
+        } catch (CommandFailure failure) {
+            throw new CommandFailure(failure.exitCode(), "job " + id + " goes on: " + failure.getMessage(), failure);
+        }
+        notes.println("job " + id + " is stopped; steel resume " + id + " goes on with the parts that are left");
+    }
+
+    private int verdict(String id, JsonNode job) {
+        for (JsonNode part : job.path("verdicts")) {
+            part.path("notes").forEach(note -> notes.println(note.asText()));
+            if (!part.path("difference").isNull()) {
+                throw new CommandFailure(
+                        CommandFailure.FAILED, run + ": " + part.path("verdict").asText());
+            }
+            if (!part.path("base").isNull()) {
+                out.println(part.path("verdict").asText());
+            }
+        }
+        if (!job.path("state").asText().equals("succeeded")) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "job " + id + " " + job.path("state").asText() + " before all steps of " + run + " were verified: "
+                            + job.path("reason").asText());
+        }
+        return 0;
+    }
+}

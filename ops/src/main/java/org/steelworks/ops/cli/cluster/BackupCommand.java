@@ -1,0 +1,52 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.steelworks.ops.admin.support.NodeBackup;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel backup}. */
+@Command(
+        name = "backup",
+        description = "Save a node's folder, with jobs, runs and tokens, in one file. The node must have ended.",
+        mixinStandardHelpOptions = true,
+        footer = {"", "Keep the file like a key: it has the cluster's tokens. steel restore FILE puts it back."})
+public final class BackupCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(index = "0", paramLabel = "NODE", description = "The node's folder, such as steel/node.")
+    private Path node;
+
+    @Option(names = "--out", paramLabel = "FILE", required = true, description = "The file to write.")
+    private Path out;
+
+    @Override
+    public Integer call() throws IOException {
+        if (Files.exists(out)) {
+            throw new CommandFailure(CommandFailure.USAGE, out + " is there already: name another file with --out");
+        }
+        if (!Files.isDirectory(node)) {
+            throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no folder " + node);
+        }
+        try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
+            NodeBackup.write(node, out.toAbsolutePath(), (done, all) -> progress.show(done, all, megabytes(done)));
+        }
+        spec.commandLine().getErr().println(out + ": " + megabytes(Files.size(out)) + " of " + node);
+        return 0;
+    }
+
+    static String megabytes(long bytes) {
+        return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
+    }
+}

@@ -1,0 +1,433 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.steelworks.core.node.CertificateRule;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.EnrolmentRule;
+import org.steelworks.ops.admin.join.HostRule;
+import org.steelworks.ops.admin.join.Invitation;
+import org.steelworks.ops.admin.join.JobStorage;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.RegistryAdministration;
+import org.steelworks.ops.admin.join.Renewal;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.TimeSpan;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel cert}: the files with which machines join a cluster. */
+@Command(
+        name = "cert",
+        description = "Make the files with which machines join a cluster, and revoke them.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "On the first machine, which others reach at 10.0.0.1:",
+            "",
+            "  steel cert init --host 10.0.0.1",
+            "  steel cert node gpu-2 --host 10.0.0.2      # for each further machine",
+            "  steel node --join steel-certs/node-1.join",
+            "",
+            "On the other one, with its file copied there:",
+            "",
+            "  steel node --join gpu-2.join",
+            "",
+            "One file for machines whose addresses are not known in advance:",
+            "",
+            "  steel cert invite --uses 8 --expires 12h",
+            "",
+            "Three control nodes, any of which may be lost, with a database and a folder that all three see:",
+            "",
+            "  steel cert init --host 10.0.0.1,10.0.0.2,10.0.0.3 \\",
+            "    --database postgresql://steel:SECRET@10.0.0.9/steel --jobs-dir /shared/steel"
+        })
+public final class CertCommand implements Runnable {
+    private static final String NAME = EnrolmentRule.NAME;
+    private static final String CONTROL_FILE = Authority.CONTROL_FILE;
+    private static final int MOST_USES = 100_000;
+
+    /** Where the authority is. */
+    static final class Folder {
+        @Option(
+                names = "--dir",
+                paramLabel = "D",
+                defaultValue = "steel-certs",
+                description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+        private Path dir;
+    }
+
+    /** Where a node listens. */
+    static final class Ports {
+        @Option(
+                names = "--port",
+                paramLabel = "P",
+                description = "TCP port of its control link (default: ${DEFAULT-VALUE}).")
+        private int port = 7701;
+
+        @Option(
+                names = "--data-port",
+                paramLabel = "P",
+                description = "First of its UDP ports: one for the node and one for each worker (default:"
+                        + " ${DEFAULT-VALUE}).")
+        private int dataPort = 7710;
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(
+                spec.commandLine(), "Missing command: init, node, invite, renew, revoke or rotate");
+    }
+
+    /** What several control nodes share. */
+    static final class Shared {
+        @Option(
+                names = "--database",
+                paramLabel = "URL",
+                description = "For several control nodes: the PostgreSQL database of their jobs,"
+                        + " postgresql://USER:PASSWORD@HOST:5432/DATABASE.")
+        private String database;
+
+        @Option(
+                names = "--database-password-file",
+                paramLabel = "F",
+                description = "File with the password, where the URL has none.")
+        private Path passwordFile;
+
+        @Option(
+                names = "--jobs-dir",
+                paramLabel = "D",
+                description =
+                        "For several control nodes: folder of the runs, on storage that all of them see under this path.")
+        private Path dir;
+
+        @Option(
+                names = "--jobs-copies",
+                description =
+                        "--jobs-dir is on each control node's own disk: the others keep copies of the runs there.")
+        private boolean copies;
+
+        private JobStorage storage(int nodes) throws IOException {
+            if (nodes == 1 && database == null && passwordFile == null && dir == null) {
+                return null;
+            }
+            if (database == null || dir == null) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "control nodes go on with one another's runs from one database and one folder that all of them"
+                                + " see, or have copies of (--jobs-copies): give both --database and --jobs-dir");
+            }
+            try {
+                return JobStorage.of(
+                        database,
+                        passwordFile == null
+                                ? ""
+                                : Files.readString(passwordFile).strip(),
+                        dir,
+                        copies);
+            } catch (IllegalArgumentException e) {
+                throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+            }
+        }
+    }
+
+    @Command(
+            name = "init",
+            description = "Make a private authority, and the files of the cluster's control nodes.",
+            mixinStandardHelpOptions = true)
+    int init(
+            @Option(
+                            names = "--host",
+                            required = true,
+                            split = ",",
+                            paramLabel = "ADDRESS",
+                            description =
+                                    "Address or name at which the other machines reach the control node; with three,"
+                                            + " separated by commas, jobs and runs survive the loss of any one.")
+                    List<String> hosts,
+            @Mixin Ports ports,
+            @Option(
+                            names = "--name",
+                            split = ",",
+                            paramLabel = "NAME",
+                            description = "Name of each control node (default: node-1, node-2 and so on).")
+                    List<String> names,
+            @Mixin Shared shared,
+            @Option(
+                            names = "--dir",
+                            paramLabel = "D",
+                            defaultValue = "steel-certs",
+                            description = "Folder for the authority and all files (default: ${DEFAULT-VALUE}).")
+                    Path dir)
+            throws IOException {
+        hosts.forEach(CertCommand::requireHost);
+        if (hosts.size() == 2 || hosts.stream().distinct().count() < hosts.size()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--host is " + String.join(",", hosts)
+                            + ": give one control node or at least three, each on a machine of its own; of two, neither"
+                            + " is a majority");
+        }
+        List<String> all = names == null
+                ? IntStream.rangeClosed(1, hosts.size())
+                        .mapToObj(i -> "node-" + i)
+                        .toList()
+                : names;
+        if (all.size() != hosts.size() || all.stream().distinct().count() < all.size()) {
+            throw new CommandFailure(CommandFailure.USAGE, "--name needs another name for each address of --host");
+        }
+        all.forEach(CertCommand::requireName);
+        JobStorage storage = shared.storage(hosts.size());
+        List<String> control =
+                hosts.stream().map(host -> host + ":" + ports.port).toList();
+        Authority authority = Authority.create(dir);
+        Files.write(dir.resolve(CONTROL_FILE), control);
+        for (int i = 0; i < hosts.size(); i++) {
+            JoinBundle bundle = JoinBundle.issue(
+                    authority,
+                    all.get(i),
+                    hosts.get(i),
+                    ports.port,
+                    ports.dataPort,
+                    List.of("control", "data", "gpu"),
+                    control,
+                    storage);
+            write(dir, bundle, i == 0);
+        }
+        return 0;
+    }
+
+    @Command(
+            name = "node",
+            description = "Make the file with which one more machine joins.",
+            mixinStandardHelpOptions = true)
+    int node(
+            @Parameters(paramLabel = "NAME", description = "Name of the machine: small letters, digits, hyphens.")
+                    String name,
+            @Option(
+                            names = "--host",
+                            required = true,
+                            paramLabel = "ADDRESS",
+                            description = "Address or name at which the other machines reach it.")
+                    String host,
+            @Mixin Ports ports,
+            @Option(
+                            names = "--roles",
+                            paramLabel = "R",
+                            split = ",",
+                            defaultValue = "gpu",
+                            description =
+                                    "gpu: has workers; data: cleans, which needs the paths of the others, and feeds"
+                                            + " runs whose shards it has (default: ${DEFAULT-VALUE}).")
+                    List<String> roles,
+            @Option(
+                            names = "--dir",
+                            paramLabel = "D",
+                            defaultValue = "steel-certs",
+                            description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+                    Path dir)
+            throws IOException {
+        requireName(name);
+        requireHost(host);
+        requireWorkerRoles(roles);
+        if (Files.exists(dir.resolve(name + JoinBundle.ENDING))) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    dir.resolve(name + JoinBundle.ENDING)
+                            + " is there already: delete it to make a new one for the same machine, or take another name");
+        }
+        Authority authority = Authority.open(dir);
+        List<String> control = Files.readAllLines(dir.resolve(CONTROL_FILE));
+        write(
+                dir,
+                JoinBundle.issue(authority, name, host, ports.port, ports.dataPort, roles, control, null),
+                control.get(0).startsWith(host + ":"));
+        return 0;
+    }
+
+    @Command(
+            name = "renew",
+            description =
+                    "Renew the certificates of the authority and of every join file in its folder. Old and new files work together.",
+            mixinStandardHelpOptions = true)
+    int renew(@Mixin Folder folder) throws IOException {
+        PrintWriter out = spec.commandLine().getOut();
+        Renewal.renew(folder.dir).forEach(out::println);
+        out.flush();
+        say("Copy each file to its machine and restart the node there, in any order.");
+        return 0;
+    }
+
+    @Command(
+            name = "invite",
+            description = "Make one file with which several worker machines enrol, each with a certificate of its own.",
+            mixinStandardHelpOptions = true)
+    int invite(
+            @Option(
+                            names = "--uses",
+                            paramLabel = "N",
+                            defaultValue = "1",
+                            description = "How many machines may enrol (default: ${DEFAULT-VALUE}).")
+                    int uses,
+            @Option(
+                            names = "--expires",
+                            paramLabel = "TIME",
+                            defaultValue = "12h",
+                            converter = TimeSpan.Converter.class,
+                            description =
+                                    "For how long they may enrol: 30d, 12h, 45m or 90s (default: ${DEFAULT-VALUE})."
+                                            + " Machines that have enrolled stay.")
+                    TimeSpan expires,
+            @Option(
+                            names = "--roles",
+                            paramLabel = "R",
+                            split = ",",
+                            defaultValue = "gpu",
+                            description = "gpu, data, or both, as for steel cert node (default: ${DEFAULT-VALUE}).")
+                    List<String> roles,
+            @Option(
+                            names = "--out",
+                            paramLabel = "F",
+                            description = "File to write (default: ID.invite in the folder of the authority).")
+                    Path out,
+            @Mixin Folder folder)
+            throws IOException {
+        CommandFailure.checkRange("--uses", uses, 1, MOST_USES);
+        requireWorkerRoles(roles);
+        if (expires.seconds() == 0) {
+            throw new CommandFailure(CommandFailure.USAGE, "--expires is " + expires + ": give a time such as 12h");
+        }
+        if (out != null && Files.exists(out) && Invitation.read(out).isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--out " + out + " exists and is not an invitation: name another file");
+        }
+        Invitation invitation = Invitation.issue(folder.dir, uses, Duration.ofSeconds(expires.seconds()), roles);
+        Invitation.Terms terms = invitation.terms();
+        Path file = out == null ? folder.dir.resolve(terms.id() + Invitation.ENDING) : out;
+        invitation.write(file);
+        spec.commandLine().getOut().println(file);
+        spec.commandLine().getOut().flush();
+        say("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
+                + terms.expires() + ". Copy it as you copy keys.");
+        say("On each machine: steel node --join " + file.getFileName());
+        return 0;
+    }
+
+    @Command(
+            name = "revoke",
+            description =
+                    "Remove a machine from the running cluster and refuse its certificate, or revoke an invitation.",
+            mixinStandardHelpOptions = true)
+    int revoke(
+            @Parameters(paramLabel = "NAME", arity = "0..1", description = "Name of the machine.") String name,
+            @Option(
+                            names = "--invitation",
+                            paramLabel = "ID|FILE",
+                            description = "Revoke this invitation. Machines that have enrolled with it stay.")
+                    String invitation,
+            @Option(names = "--force", description = "Revoke NAME even if the cluster has never seen it.")
+                    boolean force,
+            @Mixin Folder folder)
+            throws IOException, InterruptedException {
+        if ((name == null) == (invitation == null)) {
+            throw new CommandFailure(CommandFailure.USAGE, "give either the NAME of a machine or --invitation");
+        }
+        if (invitation != null) {
+            String id = invitationId(invitation);
+            new RegistryAdministration(folder.dir).revokeInvitation(id);
+            say("Invitation " + id + " is revoked. Machines that have enrolled with it stay.");
+            return 0;
+        }
+        requireName(name);
+        RegistryAdministration.Revoked revoked = new RegistryAdministration(folder.dir).revoke(name, force);
+        say(name + " is revoked. It still knows the data key: run steel cert rotate.");
+        if (!revoked.invitation().isEmpty()) {
+            say("It may still have its invitation: run steel cert revoke --invitation " + revoked.invitation() + ".");
+        }
+        if (!revoked.unconfirmed().isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    name + " is revoked, but " + String.join(", ", revoked.unconfirmed()) + " did not fetch the"
+                            + " revocation and may still accept it: open the control nodes' registry port to these nodes");
+        }
+        return 0;
+    }
+
+    private static String invitationId(String given) throws IOException {
+        Optional<Invitation> file = Invitation.read(Path.of(given));
+        if (file.isEmpty() && !given.matches(Invitation.ID)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--invitation " + given + " is neither an invitation's file nor its id");
+        }
+        return file.isPresent() ? file.get().terms().id() : given;
+    }
+
+    @Command(
+            name = "rotate",
+            description =
+                    "Replace the key that encrypts data between the machines of the running cluster. Jobs keep running.",
+            mixinStandardHelpOptions = true)
+    int rotate(@Mixin Folder folder) throws IOException, InterruptedException {
+        new RegistryAdministration(folder.dir).rotate(this::say);
+        say("No member accepts the old data key. Nodes that are stopped fetch the new one when they start.");
+        return 0;
+    }
+
+    private void say(String text) {
+        if (!Invocation.of(spec).quiet()) {
+            spec.commandLine().getErr().println(text);
+            spec.commandLine().getErr().flush();
+        }
+    }
+
+    private static void requireWorkerRoles(List<String> roles) {
+        if (!CertificateRule.WORKER_ROLES.containsAll(roles)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--roles is " + String.join(",", roles) + ": give gpu, data, or both");
+        }
+    }
+
+    /** @param here whether it is for the machine that has the authority, as far as that can be told */
+    private void write(Path dir, JoinBundle bundle, boolean here) throws IOException {
+        Path file = dir.resolve(bundle.node() + JoinBundle.ENDING);
+        bundle.write(file);
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(file);
+        out.flush();
+        if (!Invocation.of(spec).quiet()) {
+            PrintWriter err = spec.commandLine().getErr();
+            err.println("On " + bundle.host() + ": steel node --join " + (here ? file : file.getFileName())
+                    + "   (whoever has the file can join in its name: copy it as you copy keys)");
+            err.flush();
+        }
+    }
+
+    static void requireName(String name) {
+        if (!name.matches(NAME)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "'" + name + "' is no name of a machine: it must match " + NAME);
+        }
+    }
+
+    static void requireHost(String host) {
+        String refusal = HostRule.refusal(host);
+        if (!refusal.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, "--host " + refusal);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package org.steelworks.ops.cli.cluster;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.steelworks.ops.admin.doctor.Finding;
+import org.steelworks.ops.admin.doctor.JoinCheck;
+import org.steelworks.ops.admin.doctor.MachineCheck;
+import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.admin.join.Invitation;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.LocalSettings;
+import org.steelworks.ops.cli.console.CommandFailure;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel doctor}: whether this machine can do the work. */
+@Command(
+        name = "doctor",
+        description = "Check this machine: Java, cores, memory, disk, libtorch, ports.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Ends with 1 where something is missing without which nothing runs.",
+            "",
+            "Before a machine joins a cluster:  steel doctor --join gpu-2.join  says what would go wrong, from its"
+                    + " address, clock and ports to the way to the control node."
+        })
+public final class DoctorCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Option(names = "--json", description = "Print JSON.")
+    private boolean json;
+
+    @Option(
+            names = "--join",
+            paramLabel = "BUNDLE",
+            description = "The machine's join file, or an invitation: check whether it can join with it, too.")
+    private Path bundle;
+
+    @Option(
+            names = "--workers",
+            paramLabel = "N",
+            description = "With --join: worker processes that the node will have (default: as steel node --join).")
+    private Integer workers;
+
+    @Option(names = "--config", paramLabel = "F", description = "With --join: settings that the node will add (HOCON).")
+    private Path configFile;
+
+    @Option(
+            names = "--bind",
+            paramLabel = "ADDRESS",
+            description = "With --join: local address that the node will listen at.")
+    private String bind;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "With an invitation: folder of the node, which may hold its enrolment (default: steel-NAME).")
+    private Path dir;
+
+    @Mixin
+    private InvitationOptions invited;
+
+    @Override
+    public Integer call() throws IOException {
+        if (bundle == null && workers != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--workers goes with --join BUNDLE");
+        }
+        if (bundle == null && configFile != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--config goes with --join BUNDLE");
+        }
+        if (bundle == null && bind != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--bind goes with --join BUNDLE");
+        }
+        if (workers != null) {
+            CommandFailure.checkRange("--workers", workers, 0, 1022);
+        }
+        Optional<Invitation> invitation = bundle == null ? Optional.empty() : Invitation.read(bundle);
+        List<Finding> findings;
+        if (invitation.isPresent()) {
+            findings = enrolling(invitation.get());
+        } else {
+            invited.requireNone();
+            findings = bundle == null ? MachineCheck.all() : joining(JoinBundle.read(bundle));
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        ArrayNode list = JsonNodeFactory.instance.arrayNode();
+        for (Finding finding : findings) {
+            String state = finding.state().name().toLowerCase(Locale.ROOT);
+            ObjectNode node = list.addObject().put("item", finding.item()).put("state", state);
+            node.put("found", finding.found()).put("advice", finding.advice());
+            if (!json) {
+                out.println(String.format(Locale.ROOT, "%-8s %-14s %s", state, finding.item(), finding.found()));
+                if (!finding.advice().isEmpty()) {
+                    out.println(" ".repeat(24) + finding.advice());
+                }
+            }
+        }
+        if (json) {
+            out.println(list.toPrettyString());
+        }
+        boolean missing = findings.stream().anyMatch(finding -> finding.state() == Finding.State.MISSING);
+        return missing ? CommandFailure.FAILED : 0;
+    }
+
+    private List<Finding> enrolling(Invitation invitation) throws IOException {
+        LocalSettings local = NodeCommand.localSettings(configFile, bind);
+        Applicant applicant = invited.applicant(dir, local.bind());
+        int slots = invitation.terms().roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
+        List<Finding> findings = new ArrayList<>(MachineCheck.worker());
+        findings.addAll(JoinCheck.of(invitation, applicant, slots, local, Clock.systemUTC()));
+        return findings;
+    }
+
+    private List<Finding> joining(JoinBundle file) throws IOException {
+        LocalSettings local = NodeCommand.localSettings(configFile, bind);
+        boolean control = file.roles().contains("control");
+        int slots = file.roles().contains("gpu") ? NodeCommand.slots(workers) : 0;
+        List<Finding> findings = new ArrayList<>(control ? MachineCheck.all() : MachineCheck.worker());
+        findings.addAll(JoinCheck.of(file, slots, local, Clock.systemUTC()));
+        return findings;
+    }
+}

@@ -1,0 +1,199 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipException;
+import org.steelworks.ops.admin.hosts.Fleet;
+import org.steelworks.ops.admin.hosts.Inventory;
+import org.steelworks.ops.admin.hosts.Readiness;
+import org.steelworks.ops.admin.hosts.ReadinessSocket;
+import org.steelworks.ops.admin.hosts.RemoteShell;
+import org.steelworks.ops.cli.console.CommandFailure;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel hosts}: the machines of a cluster over ssh. */
+@Command(
+        name = "hosts",
+        description = "Check, start, stop and upgrade the machines that a file lists, over ssh.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "(check | start | stop | upgrade | ready)",
+        footer = {
+            "",
+            "hosts.yaml:",
+            "  hosts:",
+            "    node-1: {address: ops@10.0.0.1}",
+            "    gpu-2: {address: ops@10.0.0.2}",
+            "",
+            "docs/guides/installation.md has its other keys, and the systemd unit that start and stop mean."
+        })
+public final class HostsCommand implements Runnable {
+    private static final String FILE = "The inventory, such as hosts.yaml.";
+    private static final String HOSTS = "Names of some of them (default: all).";
+    /** Of an entry of a tar archive. */
+    private static final int NAME_BYTES = 100;
+
+    private static final long ASK_EVERY_MS = 250;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(
+                spec.commandLine(), "say what to do with the hosts: check, start, stop, upgrade or ready");
+    }
+
+    private void say(String line) {
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(line);
+        out.flush();
+    }
+
+    @Command(name = "check", description = "See what each machine runs and lacks.", mixinStandardHelpOptions = true)
+    int check(
+            @Parameters(paramLabel = "FILE", description = FILE) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            throws IOException, InterruptedException {
+        Inventory inventory = Inventory.read(file);
+        boolean good = true;
+        for (Map.Entry<String, RemoteShell.Answer> host :
+                new Fleet(inventory).check(inventory.chosen(chosen(names))).entrySet()) {
+            String[] lines = host.getValue().text().strip().split("\n");
+            good &= host.getValue().good() && lines.length == 1;
+            say(String.format(Locale.ROOT, "%-20s %s", host.getKey(), lines[0]));
+            for (int i = 1; i < lines.length; i++) {
+                say(" ".repeat(21) + "missing " + lines[i]);
+            }
+        }
+        return good ? 0 : CommandFailure.FAILED;
+    }
+
+    private static List<String> chosen(List<String> names) {
+        return names == null ? List.of() : names;
+    }
+
+    @Command(name = "start", description = "Start the nodes, one after another.", mixinStandardHelpOptions = true)
+    int start(
+            @Parameters(paramLabel = "FILE", description = FILE) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            throws IOException {
+        return turn(file, names, true);
+    }
+
+    @Command(
+            name = "stop",
+            description = "End the nodes, one after another; each saves its runs first.",
+            mixinStandardHelpOptions = true)
+    int stop(
+            @Parameters(paramLabel = "FILE", description = FILE) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
+            throws IOException {
+        return turn(file, names, false);
+    }
+
+    private int turn(Path file, List<String> names, boolean on) throws IOException {
+        Inventory inventory = Inventory.read(file);
+        return new Fleet(inventory).turn(inventory.chosen(chosen(names)), on, this::say) ? 0 : CommandFailure.FAILED;
+    }
+
+    @Command(
+            name = "upgrade",
+            description =
+                    "Install and start a release on the machines, one after another. If a node does not rejoin its cluster, its"
+                            + " old release is restored and the upgrade stops.",
+            mixinStandardHelpOptions = true)
+    int upgrade(
+            @Parameters(paramLabel = "FILE", description = FILE) Path file,
+            @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names,
+            @Option(names = "--archive", required = true, paramLabel = "A", description = "What steel dist wrote.")
+                    Path archive,
+            @Option(
+                            names = "--wait",
+                            paramLabel = "SECONDS",
+                            defaultValue = "300",
+                            description = "How long each node may take to join (default: 300).")
+                    int seconds)
+            throws IOException {
+        CommandFailure.checkRange("--wait", seconds, 1, Integer.MAX_VALUE);
+        if (!Files.isRegularFile(archive)) {
+            throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + archive);
+        }
+        Inventory inventory = Inventory.read(file);
+        boolean done = new Fleet(inventory)
+                .upgrade(
+                        inventory.chosen(chosen(names)),
+                        archive,
+                        release(archive),
+                        sha256(archive),
+                        Duration.ofSeconds(seconds),
+                        this::say);
+        return done ? 0 : CommandFailure.FAILED;
+    }
+
+    @Command(
+            name = "ready",
+            description =
+                    "On a machine itself: succeed if the node that runs this release is a member of its cluster, or"
+                            + " waits for the control nodes to be upgraded.",
+            mixinStandardHelpOptions = true)
+    int ready(
+            @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait so long for that (default: 0).")
+                    int seconds,
+            @Option(names = "--started", description = "Succeed as soon as the node runs, with or without a cluster.")
+                    boolean started)
+            throws IOException, InterruptedException {
+        Readiness.State wanted = started ? Readiness.State.OUTSIDE : Readiness.State.WAITING;
+        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        Readiness node = ReadinessSocket.ask();
+        while (!node.hasReached(wanted) && endNs - System.nanoTime() > 0) {
+            TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+            node = ReadinessSocket.ask();
+        }
+        say(node.detail());
+        return node.hasReached(wanted) ? 0 : CommandFailure.FAILED;
+    }
+
+    /** The folder that all of the archive is in, as the name of its first entry says. */
+    private static String release(Path archive) throws IOException {
+        try (InputStream in = new GZIPInputStream(Files.newInputStream(archive))) {
+            String name = new String(in.readNBytes(NAME_BYTES), StandardCharsets.UTF_8).replaceFirst("(?s)[/\0].*", "");
+            if (name.matches("steelworks-[A-Za-z0-9._-]+")) {
+                return name;
+            }
+        } catch (ZipException e) {
+            // no gzip at all
+        }
+        throw new CommandFailure(CommandFailure.USAGE, archive + " is no archive of steel dist");
+    }
+
+    private static String sha256(Path file) throws IOException {
+        try (DigestInputStream in = new DigestInputStream(
+                new BufferedInputStream(Files.newInputStream(file)), MessageDigest.getInstance("SHA-256"))) {
+            in.transferTo(OutputStream.nullOutputStream());
+            return HexFormat.of().formatHex(in.getMessageDigest().digest());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("This Java runtime has no SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.nio.file.Path;
+import org.steelworks.ops.admin.join.Applicant;
+import org.steelworks.ops.cli.console.CommandFailure;
+import picocli.CommandLine.Option;
+
+/** What a machine chooses itself when it joins with an invitation. */
+final class InvitationOptions {
+    private static final int LAST_PORT = 65_535;
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "With an invitation: name of the machine (default: its host name).")
+    private String name;
+
+    @Option(
+            names = "--host",
+            paramLabel = "ADDRESS",
+            description = "With an invitation: address or name at which other machines reach it (default: its address"
+                    + " on the route to the control node).")
+    private String host;
+
+    @Option(
+            names = "--port",
+            paramLabel = "P",
+            description = "With an invitation: TCP port of its control link, 0 for a free one (default: 7701).")
+    private Integer port;
+
+    @Option(
+            names = "--data-port",
+            paramLabel = "P",
+            description = "With an invitation: first of its UDP ports, 0 for free ones (default: 7710).")
+    private Integer dataPort;
+
+    /** @param dir of the node, or null */
+    Applicant applicant(Path dir, String bind) {
+        if (name != null) {
+            CertCommand.requireName(name);
+        }
+        if (host != null) {
+            CertCommand.requireHost(host);
+        }
+        if (port != null) {
+            CommandFailure.checkRange("--port", port, 0, LAST_PORT);
+        }
+        if (dataPort != null) {
+            CommandFailure.checkRange("--data-port", dataPort, 0, LAST_PORT);
+        }
+        return new Applicant(name, host, port, dataPort, dir, bind);
+    }
+
+    /** Fails if any was given, for a command without an invitation. */
+    void requireNone() {
+        if (name != null || host != null || port != null || dataPort != null) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--name, --host, --port and --data-port go with --join and an invitation; a join file or a"
+                            + " settings file has its own");
+        }
+    }
+}

@@ -1,0 +1,322 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.steelworks.ops.admin.hosts.Readiness;
+import org.steelworks.ops.admin.hosts.ReadinessSocket;
+import org.steelworks.ops.admin.join.BindAddress;
+import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.Invitation;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.LocalSettings;
+import org.steelworks.ops.admin.join.RegistryService;
+import org.steelworks.ops.cli.client.UserToken;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.FailureMessage;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.NodeLog;
+import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.JoinedNode;
+import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.NodeFile;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code steel node}: one node of a cluster of several, in the foreground. */
+@Command(
+        name = "node",
+        description = "Start one node of a cluster, in the foreground; SIGTERM or Ctrl-C ends it in order.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "F sets keys of steel.*, for instance, for a node that cleans and feeds runs:",
+            "",
+            "  steel {",
+            "    node { name = data-2, dir = data-2, host = 127.0.0.1, port = 7702, roles = [data] }",
+            "    cluster.seed-nodes = [\"127.0.0.1:7701\"]   # control nodes, such as steel up --join-port 7701",
+            "    data.threads = 4",
+            "    data.copies = [{of = /corpus, at = /ssd/corpus}]   # where it has what recipes name, if elsewhere",
+            "  }",
+            "",
+            "Roles: data cleans, and needs the inputs and outputs of jobs under the paths of all other nodes; it feeds"
+                    + " runs whose shards it has; control runs jobs, API and dashboard; gpu has workers,"
+                    + " with or without the others, and needs no folder of theirs."
+        })
+public final class NodeCommand implements Callable<Integer> {
+    private static final int LONG_JOIN_S = 20;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--join",
+            paramLabel = "BUNDLE",
+            description = "The machine's join file, or an invitation, from steel cert.")
+    private Path joinFile;
+
+    @Option(
+            names = "--config",
+            paramLabel = "F",
+            description = "Settings of the node (HOCON). With --join: settings to add to those of the join file.")
+    private Path configFile;
+
+    @Option(
+            names = "--workers",
+            paramLabel = "N",
+            description = "With --join: worker processes (default: one per GPU, else one per core, at most "
+                    + UpCommand.MOST_WORKERS_UNASKED + ").")
+    private Integer workers;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "With --join: folder of the node's files (default: steel-NAME).")
+    private Path dir;
+
+    @Option(
+            names = "--bind",
+            paramLabel = "ADDRESS",
+            description = "With --join: local address to listen at if other machines reach this one through NAT or"
+                    + " published container ports; 0.0.0.0 means all (default: the address in the join file).")
+    private String bind;
+
+    @Option(
+            names = "--https",
+            description = "With --join, on the control node: API and dashboard answer other machines, too, by HTTPS.")
+    private boolean https;
+
+    @Option(
+            names = "--log-file",
+            paramLabel = "F",
+            description =
+                    "Log into F, a JSON object a line, which never grows beyond 32 MB; four older ones are kept as F.1 to F.4"
+                            + " (default: standard error).")
+    private Path logFile;
+
+    @Mixin
+    private InvitationOptions invited;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        if (joinFile == null && configFile == null) {
+            throw new ParameterException(
+                    spec.commandLine(), "Missing required option: --join BUNDLE, --config F, or both");
+        }
+        if (joinFile == null && (workers != null || dir != null || https)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--workers, --dir and --https go with --join; with --config F they are keys of F");
+        }
+        if (joinFile == null && bind != null) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--bind goes with --join; with --config F alone, set steel.node.bind in F");
+        }
+        LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
+        Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
+        JoinBundle bundle;
+        if (invitation.isPresent()) {
+            bundle = enrolled(invitation.get(), local);
+        } else {
+            invited.requireNone();
+            bundle = joinFile == null ? null : JoinBundle.read(joinFile);
+        }
+        Path file = bundle == null ? existing(configFile) : unpacked(bundle, local);
+        NodeFile settings;
+        try {
+            settings = NodeFile.read(file, local);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage());
+        }
+        if (logFile != null) {
+            NodeLog.linesInto(logFile);
+        }
+        CompletableFuture<Integer> end = EndSignals.first();
+        if (bundle == null) {
+            return settings.isControl() ? control(file, settings, end, node -> {}) : data(settings, end);
+        }
+        try (RegistryService registry = registry(bundle, file, settings)) {
+            registry.revoked().thenAccept(reason -> {
+                spec.commandLine().getErr().println("This node stops: " + reason);
+                spec.commandLine().getErr().flush();
+                end.complete(CommandFailure.FAILED);
+            });
+            return settings.isControl()
+                    ? control(file, settings, end, node -> registry.serve(local.bind(), node::system))
+                    : data(settings, end);
+        }
+    }
+
+    private RegistryService registry(JoinBundle bundle, Path file, NodeFile settings) {
+        try {
+            return RegistryService.start(bundle, file.getParent(), settings.database());
+        } catch (IOException e) {
+            throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + e.getMessage(), e);
+        }
+    }
+
+    private JoinBundle enrolled(Invitation invitation, LocalSettings local) {
+        if (https) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--https is for control nodes, and an invitation grants worker roles only");
+        }
+        if (workers != null) {
+            CommandFailure.checkRange("--workers", workers, 0, 1022);
+        }
+        try {
+            Enrolment enrolment = new Enrolment(invitation, invited.applicant(dir, local.bind()));
+            boolean first = enrolment.existing().isEmpty();
+            JoinBundle bundle = enrolment.complete();
+            if (first && !Invocation.of(spec).quiet()) {
+                spec.commandLine().getErr().println("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
+            }
+            return bundle;
+        } catch (IOException e) {
+            String why = e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
+            throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + why, e);
+        }
+    }
+
+    private static Path existing(Path file) {
+        if (!Files.isRegularFile(file)) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND, "settings " + file + ": there is no such file; check the path");
+        }
+        return file;
+    }
+
+    /** The settings of {@code --config} and {@code --bind} beside {@code --join}; either may be null. */
+    static LocalSettings localSettings(Path file, String bind) throws IOException {
+        LocalSettings local;
+        try {
+            local = (file == null ? LocalSettings.NONE : NodeFile.local(existing(file))).withBind(bind);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+        }
+        String refusal = BindAddress.refusal(local.bind());
+        if (!refusal.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, (bind == null ? "steel.node.bind: " : "--bind: ") + refusal);
+        }
+        return local;
+    }
+
+    private Path unpacked(JoinBundle bundle, LocalSettings local) throws IOException {
+        String refusal = bundle.refusal(Instant.now(), local.bind());
+        if (!refusal.isEmpty()) {
+            throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
+        }
+        if (local.bind().isEmpty()) {
+            bundle.loopback().ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+        }
+        if (https && !bundle.roles().contains("control")) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--https is for the control node, which has API and dashboard; " + bundle.node() + " has neither");
+        }
+        return bundle.unpack(dir == null ? Path.of("steel-" + bundle.node()) : dir, slots(workers), https);
+    }
+
+    /**
+     * Workers of a machine that joins.
+     *
+     * @param asked null where its owner did not say how many
+     */
+    static int slots(Integer asked) {
+        int devices = CudaDevices.here().names().size();
+        return asked != null ? asked : devices > 0 ? devices : UpCommand.unasked(1);
+    }
+
+    private int control(Path file, NodeFile settings, CompletableFuture<Integer> end, Consumer<LocalNode> started)
+            throws IOException, InterruptedException, ExecutionException {
+        try (LocalNode node = LocalNode.start(settings.options());
+                ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
+            started.accept(node);
+            PrintWriter out = spec.commandLine().getOut();
+            out.println("Node    " + settings.described());
+            out.println("Cluster " + node.url());
+            out.println("Token   " + node.tokenFile());
+            if (https) {
+                out.println("HTTPS   " + node.outsideUrl().orElseThrow());
+                out.println("Trust   " + file.resolveSibling(JoinBundle.AUTHORITY_FILE));
+            }
+            out.flush();
+            String told = joinFile == null ? null : UserToken.save(node.tokenFile());
+            if (told != null) {
+                spec.commandLine().getErr().println(told);
+            }
+            if (https && !Invocation.of(spec).quiet()) {
+                spec.commandLine()
+                        .getErr()
+                        .println("On other machines: steel status --cluster "
+                                + node.outsideUrl().orElseThrow() + " --ca FILE --token-file FILE, with copies of the"
+                                + " two files above.");
+            }
+            int exitCode = ended(end);
+            node.suspend(spec.commandLine().getErr()::println);
+            return exitCode;
+        }
+    }
+
+    private int data(NodeFile settings, CompletableFuture<Integer> end)
+            throws IOException, InterruptedException, ExecutionException {
+        try (JoinedNode node = JoinedNode.start(settings);
+                ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
+            PrintWriter out = spec.commandLine().getOut();
+            out.println("Node    " + settings.described());
+            out.flush();
+            awaitCluster(node, settings, end);
+            int exitCode = ended(end);
+            if (node.drain() && !Invocation.of(spec).quiet()) {
+                spec.commandLine().getErr().println("The workers have left their runs.");
+            }
+            return exitCode;
+        }
+    }
+
+    /** Says when the node is a member, and what may be wrong where that takes long. */
+    private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> end)
+            throws InterruptedException, ExecutionException {
+        PrintWriter err = spec.commandLine().getErr();
+        for (int seconds = 1; !node.isMember(); seconds++) {
+            try {
+                end.get(1, TimeUnit.SECONDS);
+                return;
+            } catch (TimeoutException e) {
+                if (seconds == LONG_JOIN_S && node.refusal().isEmpty()) {
+                    err.println(
+                            "No control node has let this one in for " + LONG_JOIN_S + " s. Does " + settings.joins()
+                                    + " run, are its port and this node's open between the two machines, and are both files of one"
+                                    + " steel cert init? It is tried on.");
+                    err.flush();
+                }
+            }
+        }
+        if (!Invocation.of(spec).quiet()) {
+            err.println("Joined the cluster.");
+            err.flush();
+        }
+    }
+
+    private int ended(CompletableFuture<Integer> end) throws InterruptedException, ExecutionException {
+        int exitCode = end.get();
+        if (!Invocation.of(spec).quiet()) {
+            spec.commandLine().getErr().println("Leaving the cluster; what is unfinished here is done elsewhere.");
+        }
+        return exitCode;
+    }
+}

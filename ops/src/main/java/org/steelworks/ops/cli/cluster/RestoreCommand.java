@@ -1,0 +1,41 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.steelworks.ops.admin.support.NodeBackup;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel restore}. */
+@Command(
+        name = "restore",
+        description =
+                "Put a backup of a node's folder back where it was made; start the node then, and its jobs go on.",
+        mixinStandardHelpOptions = true)
+public final class RestoreCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(index = "0", paramLabel = "FILE", description = "What steel backup wrote.")
+    private Path file;
+
+    @Override
+    public Integer call() throws IOException {
+        if (!Files.isRegularFile(file)) {
+            throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no file " + file);
+        }
+        Path node;
+        try (ProgressLine progress = Invocation.of(spec).progress("restoring")) {
+            node = NodeBackup.restore(file, (done, all) -> progress.show(done, all, BackupCommand.megabytes(done)));
+        }
+        spec.commandLine().getOut().println(node);
+        return 0;
+    }
+}

@@ -1,0 +1,45 @@
+package org.steelworks.ops.cli.console;
+
+import org.steelworks.core.hub.HubName;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Shows the download of one model on standard error. Not thread-safe. */
+public final class DownloadProgress implements HubProgress, AutoCloseable {
+    /** Smaller downloads, such as a configuration, get no line that stays. */
+    private static final long ANNOUNCED_BYTES = 100_000;
+
+    private final CommandSpec command;
+    private ProgressLine line;
+    private long lineTotal;
+
+    public DownloadProgress(CommandSpec command) {
+        this.command = command;
+    }
+
+    @Override
+    public void bytes(HubName model, long done, long total) {
+        if (line == null || total != lineTotal) {
+            if (total >= ANNOUNCED_BYTES && !Invocation.of(command).quiet()) {
+                note("Downloading " + Hub.size(total) + " of " + model);
+            }
+            line = Invocation.of(command).progress("downloading");
+            lineTotal = total;
+        }
+        line.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+    }
+
+    @Override
+    public void note(String sentence) {
+        close();
+        command.commandLine().getErr().println(sentence);
+    }
+
+    @Override
+    public void close() {
+        if (line != null) {
+            line.close();
+        }
+    }
+}

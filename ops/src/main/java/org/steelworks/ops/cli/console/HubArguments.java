@@ -1,0 +1,110 @@
+package org.steelworks.ops.cli.console;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import picocli.CommandLine;
+import picocli.CommandLine.ExecutionException;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Arguments that may be hub names. A {@link Path} argument with one of these converters is replaced by its folder in the
+ * cache once the whole command line is known to be valid, so the command itself sees only local folders.
+ */
+public final class HubArguments {
+    public static final String MODEL = "Model folder, checkpoint, run or hub name (owner/name[@revision]).";
+    public static final String TOKENIZER = "Folder or hub name of the tokenizer.";
+
+    /** Marks an argument that names a whole model. */
+    public static final class Model implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String text) {
+            return Path.of(text);
+        }
+    }
+
+    /** Marks an argument that names a tokenizer. */
+    public static final class Tokenizer implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String text) {
+            return Path.of(text);
+        }
+    }
+
+    private HubArguments() {}
+
+    /** Downloads what the arguments name, then runs the command. */
+    public static int execute(ParseResult parsed) {
+        Integer help = CommandLine.executeHelpRequest(parsed);
+        if (help != null) {
+            return help;
+        }
+        for (ParseResult command = parsed; command != null; command = command.subcommand()) {
+            CommandSpec spec = command.commandSpec();
+            try {
+                command.matchedArgs().forEach(argument -> replace(spec, argument));
+            } catch (RuntimeException e) {
+                throw new ExecutionException(spec.commandLine(), e.getMessage(), e);
+            }
+        }
+        return new CommandLine.RunLast().execute(parsed);
+    }
+
+    private static void replace(CommandSpec command, ArgSpec argument) {
+        for (ITypeConverter<?> converter : argument.converters()) {
+            if (converter instanceof Model || converter instanceof Tokenizer) {
+                Path given = argument.getValue();
+                argument.setValue(
+                        local(command, given, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+            }
+        }
+    }
+
+    /** The path itself, or the folder in the cache where it is a hub name. */
+    public static Path local(CommandSpec command, Path given, HubPart part) {
+        Optional<HubName> name = HubName.unlessLocal(given.toString(), Path.of(""));
+        return name.isEmpty() ? given : fetch(command, name.get(), part);
+    }
+
+    /** The hub name that an argument stands for; empty where it is a path, even one that does not exist yet. */
+    public static Optional<HubName> onHub(Path given) {
+        return HubName.unlessLocal(given.toString(), Path.of("")).filter(name -> {
+            try {
+                new Hub(HubSettings.ofProcess(), HubProgress.NONE).pin(new HubUse("--model", name, HubPart.CONFIG));
+                return true;
+            } catch (HubException e) {
+                return !e.mayBePath(name);
+            }
+        });
+    }
+
+    /**
+     * Downloads what the cache lacks, and shows the progress.
+     *
+     * @throws CommandFailure with the cause and what to do
+     */
+    public static Path fetch(CommandSpec command, HubName name, HubPart part) {
+        try (DownloadProgress progress = new DownloadProgress(command)) {
+            return new Hub(HubSettings.ofProcess(), progress).fetch(name, part);
+        } catch (HubException e) {
+            int exitCode =
+                    switch (e.kind()) {
+                        case NOT_FOUND -> CommandFailure.NOT_FOUND;
+                        case DENIED -> CommandFailure.UNAUTHORISED;
+                        case UNSUPPORTED -> CommandFailure.USAGE;
+                        case FAILED -> CommandFailure.FAILED;
+                    };
+            String folder = e.mayBePath(name) ? "there is no such folder, and " : "";
+            throw new CommandFailure(exitCode, name + ": " + folder + e.getMessage(), e);
+        }
+    }
+}

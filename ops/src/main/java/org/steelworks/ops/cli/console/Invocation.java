@@ -1,0 +1,27 @@
+package org.steelworks.ops.cli.console;
+
+import org.steelworks.ops.jobs.prepare.LocalPrepare;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** What all subcommands of one command line share. The root command implements it. */
+public interface Invocation {
+    static Invocation of(CommandSpec spec) {
+        return (Invocation) spec.root().userObject();
+    }
+
+    Streams streams();
+
+    /** Whether the user asked for no progress output. */
+    boolean quiet();
+
+    /** The actor system for preprocessing in this process. The caller closes it. */
+    LocalPrepare cleaning();
+
+    default StatusLine status() {
+        return new StatusLine(streams(), quiet(), System::nanoTime);
+    }
+
+    default ProgressLine progress(String what) {
+        return new ProgressLine(streams(), quiet(), what, System::nanoTime);
+    }
+}

@@ -1,0 +1,41 @@
+package org.steelworks.ops.cli.console;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.Marker;
+
+/**
+ * Drops what Pekko says of each try to join a cluster: the node says once, in plain words, whom it waits for or why it is not
+ * let in. Also drops Pekko's warning that {@code JoinGate} stands in for its own serializer.
+ */
+final class JoinTries extends TurboFilter {
+    private static final String CLUSTER = "org.apache.pekko.cluster.Cluster";
+    private static final String FAILED = "pekkoJoinFailed";
+    /** Has no marker. */
+    private static final String REFUSED = "Cluster validated this node config";
+
+    private static final String SERIALIZATION = "org.apache.pekko.serialization.Serialization";
+    private static final String GATE = "Using serializer [org.steelworks.core.node.JoinGate]";
+
+    @Override
+    public FilterReply decide(
+            Marker marker, Logger logger, Level level, String format, Object[] parameters, Throwable failure) {
+        if (logger.getName().startsWith(SERIALIZATION) && says(GATE, format, parameters)) {
+            return FilterReply.DENY;
+        }
+        if (!logger.getName().equals(CLUSTER)) {
+            return FilterReply.NEUTRAL;
+        }
+        boolean refused = says(REFUSED, format, parameters);
+        return refused || (marker != null && marker.contains(FAILED)) ? FilterReply.DENY : FilterReply.NEUTRAL;
+    }
+
+    private static boolean says(String text, String format, Object[] parameters) {
+        return (parameters != null
+                        && parameters.length > 0
+                        && String.valueOf(parameters[0]).contains(text))
+                || (format != null && format.contains(text));
+    }
+}

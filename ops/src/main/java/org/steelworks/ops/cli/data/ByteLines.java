@@ -1,0 +1,58 @@
+package org.steelworks.ops.cli.data;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** Lines of a stream as bytes, without the line feed at their end. Not thread-safe. */
+final class ByteLines {
+    private final InputStream in;
+    private final int longest;
+    private final byte[] buffer = new byte[1 << 16];
+    private int position;
+    private int limit;
+    private long number;
+
+    /** @param longest bytes of a line */
+    ByteLines(InputStream in, int longest) {
+        this.in = in;
+        this.longest = longest;
+    }
+
+    /** The number of the line that {@link #next} gave last, from 1. */
+    long number() {
+        return number;
+    }
+
+    /** The next line, null behind the last. */
+    byte[] next() throws IOException {
+        if (position == limit && !fill()) {
+            return null;
+        }
+        number++;
+        ByteArrayOutputStream line = new ByteArrayOutputStream(512);
+        do {
+            int end = position;
+            while (end < limit && buffer[end] != '\n') {
+                end++;
+            }
+            if (line.size() + (end - position) > longest) {
+                throw new IOException(
+                        "standard input, line " + number + ": is longer than " + longest + " bytes; is it JSON lines?");
+            }
+            line.write(buffer, position, end - position);
+            position = end;
+            if (position < limit) {
+                position++;
+                break;
+            }
+        } while (fill());
+        return line.toByteArray();
+    }
+
+    private boolean fill() throws IOException {
+        position = 0;
+        limit = Math.max(0, in.read(buffer));
+        return limit > 0;
+    }
+}

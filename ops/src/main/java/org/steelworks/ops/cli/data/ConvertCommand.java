@@ -1,0 +1,140 @@
+package org.steelworks.ops.cli.data;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.steelworks.data.clean.flow.InputSet;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.finetune.convert.TuningConversion;
+import org.steelworks.data.finetune.convert.TuningSet;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.jobs.prepare.CleaningRecipe;
+import org.steelworks.ops.jobs.prepare.LocalPrepare;
+import org.steelworks.ops.jobs.prepare.WanjuanLanguages;
+import org.steelworks.text.encoding.Encoding;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel convert}: raw data sets as documents, not cleaned, and fine-tuning sets as examples. */
+@Command(
+        name = "convert",
+        description = "Turn raw data sets into documents, one {\"text\"} a line, and fine-tuning sets into examples.",
+        mixinStandardHelpOptions = true)
+public final class ConvertCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--format",
+            required = true,
+            paramLabel = "FORMAT",
+            description = "Raw format: ${COMPLETION-CANDIDATES}; auto decides per file by its content.",
+            completionCandidates = SetNameCandidates.class)
+    private String format;
+
+    @Option(
+            names = "--in",
+            required = true,
+            arity = "1..*",
+            paramLabel = "PATH",
+            description = "Files and folders of the data set.")
+    private List<Path> in;
+
+    @Option(names = "--out", required = true, paramLabel = "D", description = "Folder for the documents.")
+    private Path out;
+
+    @Option(
+            names = "--text-field",
+            paramLabel = "KEY",
+            description =
+                    "Key or column that holds the text of plain records (default: ${DEFAULT-VALUE});"
+                            + " a dot leads into an object, and of several with commas between them the first that a record has counts.")
+    private String textField = TextField.TEXT.name();
+
+    @Mixin
+    private TextOptions texts;
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Counts the tokens of infinity-instruct, of which short conversations are kept.")
+    private Path tokenizer;
+
+    @Option(names = "--compat", description = "Repeat the original program's defects.")
+    private boolean compat;
+
+    @Option(
+            names = "--threads",
+            paramLabel = "T",
+            description = "Batches converted at a time (default: the machine's cores).")
+    private int threads = Runtime.getRuntime().availableProcessors();
+
+    @Option(names = "--json", description = "Print the report as JSON.")
+    private boolean json;
+
+    @Override
+    public Integer call() throws IOException {
+        ReadingRules rules = compat ? ReadingRules.COMPAT : ReadingRules.CORRECTED;
+        Optional<TuningSet> examples = TuningSet.of(format);
+        if (examples.isPresent()) {
+            Encoding named = texts.read().encoding();
+            Encoding encoding = named == null ? Encoding.UTF_8 : named;
+            var request = new TuningConversion.Request(examples.get(), in, out, rules, encoding);
+            TuningOutcome.print(spec, TuningOutcome.run(spec, request, tokenizer), out, json);
+            return 0;
+        }
+        PrepareSpec wanted = PrepareSpec.of(inputSets(SetNameCandidates.raw(format)), out, threads)
+                .withRules(rules);
+        try (LocalPrepare local = Invocation.of(spec).cleaning()) {
+            int outcome = PrepareOutcome.print(spec, PrepareOutcome.run(spec, local, wanted, "converting"), out, json);
+            // the original's rules may leave out all there is
+            return compat ? 0 : outcome;
+        }
+    }
+
+    /** One set, or, for WanJuan, one for each language that the folders of the archives name. */
+    private List<InputSet> inputSets(RawFormat known) throws IOException {
+        Map<String, List<Path>> paths =
+                known == RawFormat.WANJUAN ? WanjuanLanguages.of(name(known), in) : Map.of(name(known), in);
+        CleaningRecipe none = CleaningRecipe.none();
+        return paths.entrySet().stream()
+                .map(set -> new InputSet(
+                        set.getKey(),
+                        set.getValue(),
+                        known,
+                        new TextField(textField),
+                        texts.read(),
+                        none.operators(),
+                        none.digest()))
+                .toList();
+    }
+
+    /** The original's names of the files; it has none for the sets that it does not convert. */
+    private static String name(RawFormat format) {
+        return switch (format) {
+            case BAIKE -> "processed_baidu_baike";
+            case BAIDU_QA -> "processed_baidu_QA";
+            case BELLE_INSTRUCTION -> "processed_BELLE";
+            case BELLE_CONVERSATION -> "processed_BELLE_conversations";
+            case MOSS -> "processed_moss";
+            case FIREFLY -> "processed_firefly";
+            case ZHIHU -> "processed_zhihu";
+            case WIKI -> "processed_wiki_cn";
+            case WANJUAN -> "processed_wanjuan";
+            case SKYPILE -> "processed_skypile";
+            case STARCODER -> "processed_starcode";
+            case JSONL, TXT, TXT_LINES, RECORDS, DOCUMENT, PAGE, OFFICE, AUTO -> "documents";
+        };
+    }
+}

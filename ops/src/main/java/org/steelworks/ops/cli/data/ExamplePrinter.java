@@ -1,0 +1,78 @@
+package org.steelworks.ops.cli.data;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.data.finetune.example.ExampleView;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Prints examples of a fine-tuning run: as text, in which what is learnt is marked, or as ids and labels. */
+final class ExamplePrinter {
+    /** The label of a token that is only read, as PyTorch has it. */
+    private static final int NOT_LEARNT = -100;
+
+    private static final List<String> PAIR = List.of("chosen", "rejected");
+
+    private final Tokenizer tokenizer;
+    private final PrintWriter out;
+
+    ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
+        this.tokenizer = tokenizer;
+        this.out = out;
+    }
+
+    void text(ExampleView.Shown example) {
+        boolean isPair = example.rows().size() > 1;
+        for (int i = 0; i < example.rows().size(); i++) {
+            int[] row = example.rows().get(i);
+            long learnt = Arrays.stream(row).filter(MarkedToken::isLearnt).count();
+            out.println("── " + example.file() + ", line " + example.line() + (isPair ? ", " + PAIR.get(i) : "")
+                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + learnt + " learnt");
+            out.println(marked(row));
+        }
+        if (example.fields() != null) {
+            out.println("── its reward sees: " + example.fields());
+        }
+    }
+
+    /** Runs of tokens of one kind are decoded together, as a character may have several. */
+    private String marked(int[] row) {
+        StringBuilder text = new StringBuilder();
+        for (int from = 0; from < row.length; ) {
+            boolean isLearnt = MarkedToken.isLearnt(row[from]);
+            int to = from;
+            while (to < row.length && MarkedToken.isLearnt(row[to]) == isLearnt) {
+                to++;
+            }
+            int[] ids = Arrays.stream(row, from, to).map(MarkedToken::id).toArray();
+            String piece = tokenizer.decode(ids, false);
+            text.append(isLearnt ? "«" + piece + "»" : piece);
+            from = to;
+        }
+        return text.toString();
+    }
+
+    void json(ExampleView.Shown example) {
+        ObjectNode line = JsonNodeFactory.instance.objectNode();
+        add(line, "", example.rows().get(0));
+        if (example.rows().size() > 1) {
+            add(line, "rejected_", example.rows().get(1));
+        }
+        line.put("held_out", !example.isTrain());
+        line.put("file", example.file().toString()).put("line", example.line());
+        out.println(line);
+    }
+
+    private static void add(ObjectNode line, String prefix, int[] row) {
+        ArrayNode ids = line.putArray(prefix + "ids");
+        ArrayNode labels = line.putArray(prefix + "labels");
+        for (int token : row) {
+            ids.add(MarkedToken.id(token));
+            labels.add(MarkedToken.isLearnt(token) ? MarkedToken.id(token) : NOT_LEARNT);
+        }
+    }
+}

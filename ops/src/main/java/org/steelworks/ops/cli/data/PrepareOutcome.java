@@ -1,0 +1,120 @@
+package org.steelworks.ops.cli.data;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.steelworks.data.clean.flow.DropCounts;
+import org.steelworks.data.clean.flow.InputSet;
+import org.steelworks.data.clean.flow.NothingKept;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.read.input.ShownName;
+import org.steelworks.data.read.unit.UnitTally;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.jobs.prepare.LocalPrepare;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Runs a cleaning or conversion and shows what came of it. */
+final class PrepareOutcome {
+    /** That are told; the report has all. */
+    private static final int CAUSES = 5;
+
+    private PrepareOutcome() {}
+
+    static PrepareReport run(CommandSpec command, LocalPrepare local, PrepareSpec wanted, String what)
+            throws IOException {
+        for (InputSet set : wanted.sets()) {
+            for (Path path : set.paths()) {
+                if (!Files.exists(path)) {
+                    throw new CommandFailure(
+                            CommandFailure.NOT_FOUND, "input " + path + ": there is no such file or folder");
+                }
+            }
+        }
+        String refusal = EarlierInput.refusal(wanted);
+        if (refusal != null) {
+            throw new CommandFailure(CommandFailure.USAGE, refusal);
+        }
+        try (ProgressLine progress = Invocation.of(command).progress(what)) {
+            return local.run(
+                    wanted,
+                    now -> progress.show(
+                            now.bytesDone(),
+                            now.bytesTotal(),
+                            String.format(Locale.ROOT, "%,d documents, %,d kept", now.documents(), now.kept())));
+        }
+    }
+
+    /** @return exit code: nothing kept is no success */
+    static int print(CommandSpec command, PrepareReport report, Path out, boolean json) {
+        show(command, report, out, json);
+        Optional<String> nothing = NothingKept.sentence(report);
+        nothing.ifPresent(sentence -> command.commandLine().getErr().println("steel: " + sentence));
+        return nothing.isPresent() ? CommandFailure.FAILED : 0;
+    }
+
+    private static void show(CommandSpec command, PrepareReport report, Path out, boolean json) {
+        UnitTally total = report.total();
+        PrintWriter stdout = command.commandLine().getOut();
+        report.notes().forEach(command.commandLine().getErr()::println);
+        if (json) {
+            ObjectNode node = JsonNodeFactory.instance.objectNode();
+            node.put("records", total.records())
+                    .put("documents", total.documents())
+                    .put("kept", total.kept());
+            node.put("dropped", report.dropped()).put("quarantined", total.quarantined());
+            total.skipped().forEach(node.putObject("skipped")::put);
+            total.leftOut().forEach(node.putObject("left_out")::put);
+            ObjectNode files = node.putObject("files");
+            report.outputs().forEach(output -> files.put(output.file(), output.sha256()));
+            node.put("out", out.toString());
+            stdout.println(node.toPrettyString());
+            return;
+        }
+        for (PrepareReport.SetReport set : report.sets()) {
+            UnitTally tally = set.tally();
+            stdout.println(String.format(
+                    Locale.ROOT,
+                    "%-32s %,d records: %,d kept, %,d dropped, %,d skipped, %,d quarantined",
+                    set.name(),
+                    tally.records(),
+                    tally.kept(),
+                    tally.documents() - tally.kept(),
+                    tally.skipped().values().stream().mapToLong(Long::longValue).sum(),
+                    tally.quarantined()));
+        }
+        if (report.dropped() > 0) {
+            stdout.println("dropped most: " + DropCounts.most(report));
+        }
+        if (!total.leftOut().isEmpty()) {
+            stdout.println("fields that the format's rule leaves out of documents: "
+                    + total.leftOut().entrySet().stream()
+                            .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                            .limit(CAUSES)
+                            .map(field -> String.format(
+                                    Locale.ROOT, "%s (%,d)", ShownName.of(field.getKey()), field.getValue()))
+                            .collect(Collectors.joining(", ")));
+        }
+        stdout.println("report: " + out.resolve("report.html") + ", numbers in report.json");
+        if (total.quarantined() > 0) {
+            stdout.println("records that could not be read: " + out.resolve("quarantine.jsonl"));
+            report.quarantine().stream()
+                    .limit(CAUSES)
+                    .forEach(cause -> stdout.println(String.format(
+                            Locale.ROOT,
+                            "  %,d: %s; the first in %s",
+                            cause.count(),
+                            cause.reason(),
+                            ShownName.of(cause.source()))));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package org.steelworks.ops.cli.data;
+
+import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.text.encoding.Encoding;
+import picocli.CommandLine.Option;
+
+/** How {@code prepare} and {@code convert} read text files whose format is decided by their content. */
+public final class TextOptions {
+    @Option(
+            names = "--document",
+            paramLabel = "file|paragraph|line",
+            description = "What a document is in a text file (default: file); a file that is longer than the"
+                    + " recipe takes is cut between paragraphs.")
+    private String document;
+
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            description = "Encoding of all text, such as gb18030 or big5 (default: decided per file by its content).")
+    private String encoding;
+
+    public TextFiles read() {
+        return over(TextFiles.USUAL);
+    }
+
+    /** The options, and where they say nothing what a recipe says. */
+    TextFiles over(TextFiles recipe) {
+        return new TextFiles(
+                document == null ? recipe.document() : TextFiles.Document.of(document),
+                encoding == null ? recipe.encoding() : Encoding.of(encoding));
+    }
+}

@@ -1,0 +1,236 @@
+package org.steelworks.ops.cli.data;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.data.tokenizer.TokenRates;
+import org.steelworks.data.tokenizer.TokenizerTraining;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.text.tokens.Tokenizer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel tokenizer}: makes a tokenizer of one's own, and looks at one. */
+@Command(
+        name = "tokenizer",
+        description = "Train a tokenizer on your own text, or see how well one fits it.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "(train | show)")
+public final class TokenizerCommand implements Runnable {
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "say what to do with the tokenizer: train or show");
+    }
+
+    @Command(
+            name = "train",
+            description = {
+                "Train a tokenizer on text: byte-level BPE that splits text as Qwen does, with its special tokens and chat"
+                        + " template.",
+                "The folder loads in transformers; the merges are those of Hugging Face's trainer on the same documents."
+            },
+            mixinStandardHelpOptions = true)
+    int train(
+            @Option(
+                            names = "--in",
+                            arity = "1..*",
+                            required = true,
+                            paramLabel = "PATH",
+                            description = "Files and folders of text, as for pack; best cleaned ones.")
+                    List<Path> in,
+            @Option(
+                            names = "--vocab-size",
+                            required = true,
+                            paramLabel = "N",
+                            description = "Tokens at most, the 3 special ones included.")
+                    int size,
+            @Option(names = "--out", required = true, paramLabel = "D", description = "New folder of the tokenizer.")
+                    Path out,
+            @Option(
+                            names = "--min-frequency",
+                            defaultValue = "0",
+                            paramLabel = "N",
+                            description = "Merge pairs only that occur so often (default: ${DEFAULT-VALUE}).")
+                    long leastCount,
+            @Option(
+                            names = "--threads",
+                            paramLabel = "T",
+                            description = "Threads that count (default: the machine's cores).")
+                    Integer threads,
+            @Option(names = "--json", description = "Print the result as JSON.") boolean json)
+            throws IOException {
+        int counting = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
+        TokenizerTraining.Outcome outcome;
+        try {
+            outcome = train(new TokenizerTraining.Spec(in, out, size, leastCount, counting));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        if (outcome.rejected() > 0) {
+            err.println(outcome.rejected() + " rows or files have no text that can be read; the first: "
+                    + outcome.firstRejects().get(0));
+        }
+        if (outcome.counted() < outcome.documents()) {
+            err.printf(
+                    Locale.ROOT,
+                    "Learned from %,d of the %,d documents, taken evenly: the words of more do not fit into memory.%n",
+                    outcome.counted(),
+                    outcome.documents());
+        }
+        if (outcome.tokens() < size) {
+            err.printf(
+                    Locale.ROOT,
+                    "The text has no more pairs to merge: %,d tokens instead of %,d. More text gives more.%n",
+                    outcome.tokens(),
+                    size);
+        }
+        if (json) {
+            ObjectNode node = JsonNodeFactory.instance.objectNode();
+            node.put("documents", outcome.documents()).put("documents_counted", outcome.counted());
+            node.put("tokens", outcome.tokens()).put("rejected", outcome.rejected());
+            node.put("out", out.toString());
+            spec.commandLine().getOut().println(node.toPrettyString());
+        } else {
+            spec.commandLine()
+                    .getOut()
+                    .printf(
+                            Locale.ROOT,
+                            "%,d tokens, learned from %,d documents: %s%n",
+                            outcome.tokens(),
+                            outcome.counted(),
+                            out);
+        }
+        return 0;
+    }
+
+    private TokenizerTraining.Outcome train(TokenizerTraining.Spec wanted) throws IOException {
+        try (ProgressLine reading = Invocation.of(spec).progress("counting words");
+                ProgressLine merging = Invocation.of(spec).progress("merging pairs")) {
+            return TokenizerTraining.run(wanted, new TokenizerTraining.Progress() {
+                @Override
+                public void reading(long bytes, long total) {
+                    reading.show(bytes, total, "");
+                }
+
+                @Override
+                public void merging(int tokens, int total) {
+                    merging.show(tokens, total, String.format(Locale.ROOT, "%,d tokens", tokens));
+                }
+            });
+        }
+    }
+
+    @Command(
+            name = "show",
+            description =
+                    "Show a tokenizer's size and special tokens, and with --in how many characters a token holds.",
+            mixinStandardHelpOptions = true)
+    int show(
+            @Parameters(
+                            paramLabel = "D",
+                            converter = HubArguments.Tokenizer.class,
+                            description = HubArguments.TOKENIZER)
+                    Path folder,
+            @Option(
+                            names = "--beside",
+                            paramLabel = "D2",
+                            converter = HubArguments.Tokenizer.class,
+                            description = "Another tokenizer to compare with.")
+                    Path beside,
+            @Option(
+                            names = "--in",
+                            arity = "1..*",
+                            paramLabel = "PATH",
+                            description = "Text to try it on: files and folders, as for pack.")
+                    List<Path> in,
+            @Option(names = "--json", description = "Print JSON.") boolean json)
+            throws IOException {
+        List<Path> folders = beside == null ? List.of(folder) : List.of(folder, beside);
+        List<Tokenizer> opened = new ArrayList<>();
+        try (ProgressLine progress = Invocation.of(spec).progress("encoding")) {
+            for (Path each : folders) {
+                opened.add(Tokenizer.open(each));
+            }
+            List<TokenRates.Rate> rates = in == null
+                    ? List.of()
+                    : TokenRates.of(opened, in, (bytes, total) -> progress.show(bytes, total, ""));
+            progress.close();
+            if (json) {
+                spec.commandLine().getOut().println(node(folders, opened, rates).toPrettyString());
+            } else {
+                print(folders, opened, rates);
+            }
+        } finally {
+            opened.forEach(Tokenizer::close);
+        }
+        return 0;
+    }
+
+    private static ObjectNode node(List<Path> folders, List<Tokenizer> opened, List<TokenRates.Rate> rates) {
+        ObjectNode node = JsonNodeFactory.instance.objectNode();
+        ArrayNode tokenizers = node.putArray("tokenizers");
+        for (int i = 0; i < opened.size(); i++) {
+            ObjectNode tokenizer = tokenizers.addObject();
+            tokenizer.put("folder", folders.get(i).toString());
+            tokenizer.put("tokens", opened.get(i).vocabularySize());
+            tokenizer.put("digest", opened.get(i).digest());
+            ObjectNode special = tokenizer.putObject("special");
+            opened.get(i).special().byText().forEach(special::put);
+        }
+        ArrayNode texts = node.putArray("texts");
+        for (TokenRates.Rate rate : rates) {
+            ArrayNode tokens = texts.addObject()
+                    .put("writing", rate.writing())
+                    .put("documents", rate.documents())
+                    .put("characters", rate.characters())
+                    .putArray("tokens");
+            rate.tokens().forEach(tokens::add);
+        }
+        return node;
+    }
+
+    private void print(List<Path> folders, List<Tokenizer> opened, List<TokenRates.Rate> rates) {
+        PrintWriter out = spec.commandLine().getOut();
+        for (int i = 0; i < opened.size(); i++) {
+            Tokenizer tokenizer = opened.get(i);
+            out.printf(Locale.ROOT, "%s: %,d tokens%n", folders.get(i), tokenizer.vocabularySize());
+            out.println("  special: "
+                    + String.join(" ", tokenizer.special().byText().keySet()));
+            out.println("  " + tokenizer.engine());
+        }
+        if (rates.isEmpty()) {
+            return;
+        }
+        out.println();
+        out.printf("%-12s %10s %14s %s%n", "text", "documents", "characters", "characters a token");
+        for (TokenRates.Rate rate : rates) {
+            StringBuilder each = new StringBuilder();
+            for (int i = 0; i < opened.size(); i++) {
+                each.append(String.format(
+                        Locale.ROOT,
+                        "%s%.2f (%s)",
+                        i == 0 ? "" : ", ",
+                        (double) rate.characters() / Math.max(1, rate.tokens().get(i)),
+                        folders.get(i)));
+            }
+            out.printf(
+                    Locale.ROOT, "%-12s %,10d %,14d %s%n", rate.writing(), rate.documents(), rate.characters(), each);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package org.steelworks.ops.cli.data;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.function.ToIntFunction;
+import org.steelworks.data.finetune.convert.TuningConversion;
+import org.steelworks.data.finetune.convert.TuningReport;
+import org.steelworks.data.read.input.ShownName;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.text.tokens.Tokenizer;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Converts a fine-tuning set and shows what came of it. */
+final class TuningOutcome {
+    /** That are told; the file has all. */
+    private static final int CAUSES = 5;
+
+    private TuningOutcome() {}
+
+    /** @param tokenizer folder; null where none is named */
+    static TuningReport run(CommandSpec command, TuningConversion.Request request, Path tokenizer) throws IOException {
+        for (Path path : request.in()) {
+            if (!Files.exists(path)) {
+                throw new CommandFailure(
+                        CommandFailure.NOT_FOUND, "input " + path + ": there is no such file or folder");
+            }
+        }
+        if (!request.set().countsTokens()) {
+            return run(command, request, text -> 0);
+        }
+        if (tokenizer == null) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    request.set().key() + " is kept by numbers of tokens: name the folder of the tokenizer that counts"
+                            + " them with --tokenizer");
+        }
+        try (Tokenizer counting = Tokenizer.open(tokenizer)) {
+            return run(command, request, text -> counting.encode(text).length);
+        }
+    }
+
+    private static TuningReport run(CommandSpec command, TuningConversion.Request request, ToIntFunction<String> tokens)
+            throws IOException {
+        try (ProgressLine progress = Invocation.of(command).progress("converting")) {
+            return TuningConversion.run(
+                    request,
+                    tokens,
+                    (done, total, records, examples) -> progress.show(
+                            done, total, String.format(Locale.ROOT, "%,d records, %,d examples", records, examples)));
+        }
+    }
+
+    static void print(CommandSpec command, TuningReport report, Path out, boolean json) {
+        PrintWriter stdout = command.commandLine().getOut();
+        report.notes().forEach(command.commandLine().getErr()::println);
+        if (json) {
+            ObjectNode node = JsonNodeFactory.instance.objectNode();
+            node.put("records", report.records())
+                    .put("examples", report.examples())
+                    .put("quarantined", report.quarantined());
+            report.skipped().forEach(node.putObject("skipped")::put);
+            ObjectNode files = node.putObject("files");
+            report.files().forEach(file -> files.put(file.name(), file.examples()));
+            stdout.println(node.put("out", out.toString()).toPrettyString());
+            return;
+        }
+        long skipped =
+                report.skipped().values().stream().mapToLong(Long::longValue).sum();
+        stdout.println(String.format(
+                Locale.ROOT,
+                "%,d records: %,d examples, %,d skipped, %,d quarantined",
+                report.records(),
+                report.examples(),
+                skipped,
+                report.quarantined()));
+        report.skipped()
+                .forEach((reason, count) ->
+                        stdout.println(String.format(Locale.ROOT, "  %,d skipped: %s", count, reason)));
+        report.causes().stream()
+                .limit(CAUSES)
+                .forEach(cause -> stdout.println(String.format(
+                        Locale.ROOT,
+                        "  %,d quarantined: %s; the first in %s, line %d",
+                        cause.count(),
+                        cause.reason(),
+                        ShownName.of(cause.source()),
+                        cause.line())));
+        report.files()
+                .forEach(file -> stdout.println(
+                        String.format(Locale.ROOT, "%s: %,d examples", out.resolve(file.name()), file.examples())));
+    }
+}

@@ -1,0 +1,128 @@
+package org.steelworks.ops.cli.lab;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.lab.bench.DataComparison;
+import org.steelworks.ops.lab.bench.TemporaryFolder;
+import org.steelworks.ops.lab.bench.TorchBaseline;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Options of every bench, and how it is run: in a folder of its own, with a report on the machine. */
+final class BenchPairs {
+    private static final int PAIRS = 5;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
+    @Option(names = "--baseline", description = "Run the baseline too, alternately.")
+    private boolean baseline;
+
+    @Option(
+            names = "--python",
+            paramLabel = "PYTHON",
+            description = "Interpreter with what bench/requirements.txt names (default: ${DEFAULT-VALUE}).")
+    private String python = "python3";
+
+    @Option(
+            names = "--script",
+            paramLabel = "FILE",
+            description = "Baseline script (default: the one in bench/ of this checkout).")
+    private Path script;
+
+    @Option(
+            names = "--pairs",
+            paramLabel = "N",
+            description = "Measure so often and take the median (default: 5; 1 for sft --model).")
+    private Integer pairs;
+
+    @Option(names = "--json", description = "Print JSON.")
+    private boolean json;
+
+    /** What one bench does in a folder of its own. */
+    interface Measurement {
+        ObjectNode run(Path folder) throws IOException;
+    }
+
+    static Path home() {
+        return Path.of(System.getProperty("steel.home", ".")).toAbsolutePath();
+    }
+
+    int pairs() {
+        return pairs(PAIRS);
+    }
+
+    int pairs(int byDefault) {
+        return pairs == null ? byDefault : pairs;
+    }
+
+    /** The PyTorch baseline; null for none. */
+    TorchBaseline torch() {
+        return baseline ? new TorchBaseline(python, script("torch_baseline.py")) : null;
+    }
+
+    /** Programs that load an exported model; null for none. */
+    TorchBaseline programs() {
+        return baseline ? new TorchBaseline(python, script("model_baseline.py")) : null;
+    }
+
+    /** The baseline with transformers, also without {@code --baseline} where Python has it; null otherwise. */
+    TorchBaseline transformers() throws IOException {
+        Path file = script("model_baseline.py");
+        if (baseline || Files.isReadable(file)) {
+            TorchBaseline programs = new TorchBaseline(python, file);
+            try (TemporaryFolder folder = TemporaryFolder.create()) {
+                if (programs.hasTransformers(folder.path())) {
+                    return programs;
+                }
+            }
+        }
+        String missing = python
+                + " has no transformers: pip install torch==2.7.1 transformers==4.51.3, or name another interpreter with --python";
+        if (baseline) {
+            throw new CommandFailure(CommandFailure.USAGE, missing);
+        }
+        progress("The baseline is left out, because " + missing);
+        return null;
+    }
+
+    DataComparison.Tools dataTools() {
+        return new DataComparison.Tools(home().resolve("steel"), baseline ? python : null, script("data_baseline.py"));
+    }
+
+    private Path script(String name) {
+        return (script != null ? script : home().resolve("bench").resolve(name)).toAbsolutePath();
+    }
+
+    int measure(TorchBaseline torch, Measurement measurement) throws IOException {
+        if (pairs() < 1) {
+            throw new CommandFailure(CommandFailure.USAGE, "--pairs " + pairs + ": at least one is measured");
+        }
+        try (TemporaryFolder folder = TemporaryFolder.create()) {
+            String version = torch == null ? null : torch.version(folder.path());
+            ObjectNode report = measurement.run(folder.path());
+            report.set("machine", BenchMachine.read(home()).toJson());
+            if (version != null) {
+                report.put("torch", version);
+            }
+            if (json) {
+                spec.commandLine().getOut().println(report.toPrettyString());
+            } else {
+                BenchReport.print(report, spec.commandLine().getOut());
+            }
+        }
+        return 0;
+    }
+
+    void progress(String line) {
+        if (!Invocation.of(spec).quiet()) {
+            spec.commandLine().getErr().println(line);
+            spec.commandLine().getErr().flush();
+        }
+    }
+}

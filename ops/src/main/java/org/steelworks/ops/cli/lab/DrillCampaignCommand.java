@@ -1,0 +1,282 @@
+package org.steelworks.ops.cli.lab;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointHash;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.ops.cli.client.ApiClient;
+import org.steelworks.ops.cli.client.UserToken;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.TimeSpan;
+import org.steelworks.ops.lab.LabCluster;
+import org.steelworks.ops.lab.drill.Campaign;
+import org.steelworks.ops.lab.drill.CampaignReport;
+import org.steelworks.ops.lab.drill.DrillRun;
+import org.steelworks.ops.lab.drill.Fault;
+import org.steelworks.ops.lab.drill.FaultPlan;
+import org.steelworks.ops.lab.drill.Observed;
+import org.steelworks.ops.lab.drill.ProcessorProfile;
+import org.steelworks.ops.lab.drill.ProcessorUse;
+import org.steelworks.ops.lab.drill.StepClock;
+import org.steelworks.ops.lab.drill.TimeBudget;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel drill campaign}: faults at random in a lab, and the hash beside that of a run that nothing happened to. */
+@Command(
+        name = "campaign",
+        description =
+                "Many faults at random in a lab of its own: a cluster trains, and ends with the bits of a run that"
+                        + " nothing happened to. Needs root.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "Workers are killed and stopped, machines killed, cut off and slowed down, that with the jobs too, and the number"
+                    + " of workers changes. With three machines or more, some losses come in bursts that take all worker"
+                    + " machines, 2 to 12 s apart. The same seed gives the same faults."
+        })
+final class DrillCampaignCommand implements Callable<Integer> {
+    private static final int PATIENCE_S = 180;
+    private static final int STARTED_WITHIN_S = 180;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--mtbf",
+            paramLabel = "TIME",
+            converter = TimeSpan.Converter.class,
+            defaultValue = "15s",
+            description = "Mean time between two faults (default: ${DEFAULT-VALUE}).")
+    private TimeSpan between;
+
+    @Option(
+            names = "--for",
+            paramLabel = "TIME",
+            converter = TimeSpan.Converter.class,
+            defaultValue = "10m",
+            description = "How long (default: ${DEFAULT-VALUE}).")
+    private TimeSpan time;
+
+    @Option(
+            names = "--warm-up",
+            paramLabel = "TIME",
+            converter = TimeSpan.Converter.class,
+            defaultValue = "60s",
+            description =
+                    "How long the run trains before its calm steps are timed, and the faults begin (default: ${DEFAULT-VALUE}).")
+    private TimeSpan warmUp;
+
+    @Option(
+            names = "--seed",
+            paramLabel = "S",
+            defaultValue = "1",
+            description = "Of the faults (default: ${DEFAULT-VALUE}).")
+    private long seed;
+
+    @Option(
+            names = "--machines",
+            paramLabel = "N",
+            defaultValue = "3",
+            description = "Machines, with a worker each (default: ${DEFAULT-VALUE}).")
+    private int machines;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            defaultValue = "steel-drill",
+            description = "Folder of the lab and the report (default: ${DEFAULT-VALUE}).")
+    private Path dir;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (machines < 2 || machines > 32) {
+            throw new CommandFailure(CommandFailure.USAGE, "--machines " + machines + ": give 2 to 32");
+        }
+        if (Files.exists(dir)) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, dir + " is there already: delete it, or name another folder with --dir");
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
+        Files.createDirectories(dir);
+        Disturbed run = inLab(plan, err);
+        err.println("Training the same " + run.steps() + " steps without faults");
+        err.flush();
+        CampaignReport report = report(run);
+        report.write(dir);
+        spec.commandLine().getOut().println(dir.resolve("campaign.html"));
+        err.println((report.exact() ? "Exact" : "NOT EXACT") + ": " + plan.size()
+                + (plan.size() == 1 ? " fault, " : " faults, ") + report.steps() + " steps, effective time "
+                + Math.round(100 * report.time().effective()) + " %");
+        return report.exact() ? 0 : CommandFailure.FAILED;
+    }
+
+    private record Disturbed(Path dir, Path recipe, long steps, Outcome outcome) {}
+
+    /** The lab ends with its run, and leaves the processors to the calm one. */
+    private Disturbed inLab(List<Fault> plan, PrintWriter err) throws IOException, InterruptedException {
+        try (LabCluster lab = new LabCluster(dir.resolve("lab"), launcher(), 1)) {
+            for (int i = 0; i < machines; i++) {
+                lab.add();
+            }
+            await("the first machine answers", lab::serves);
+            int port = freePort();
+            lab.serve(port);
+            ApiClient client = new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.token()), null);
+            Path recipe = DrillRun.write(lab.folder(1).resolve("drill"));
+            String job = submit(client, recipe);
+            Path run = lab.state().resolve("jobs").resolve(job);
+            StepClock steps = new StepClock(run);
+            Campaign campaign = new Campaign(lab, steps, count -> scale(client, job, count), line -> {
+                err.println(line);
+                err.flush();
+            });
+            int workers = Math.min(machines, DrillRun.WORKERS);
+            await(workers + " workers train", () -> {
+                steps.look(campaign.now());
+                return !steps.steps().isEmpty()
+                        && steps.steps().get(steps.steps().size() - 1).workers() == workers;
+            });
+            err.println("Timing calm steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
+            err.flush();
+            campaign.watch(campaign.now() + warmUp.seconds());
+            double warm = campaign.now();
+            campaign.calibrate(workers, PATIENCE_S);
+            Outcome outcome = suffer(lab, campaign, plan, steps, warm);
+            stop(client, job);
+            steps.look(campaign.now());
+            return new Disturbed(run, recipe, steps.last(), outcome);
+        }
+    }
+
+    private record Outcome(List<Observed> faults, TimeBudget time, Map<ProcessorUse, Double> processor) {}
+
+    /** @param warm when the warm-up ended */
+    private Outcome suffer(LabCluster lab, Campaign campaign, List<Fault> plan, StepClock steps, double warm)
+            throws IOException, InterruptedException {
+        try (ProcessorProfile profile = new ProcessorProfile(lab::processes)) {
+            double from = campaign.now();
+            List<Observed> faults = campaign.run(plan, PATIENCE_S);
+            campaign.watch(from + time.seconds());
+            return new Outcome(
+                    faults, TimeBudget.of(steps.steps(), warm, from, campaign.now(), faults), profile.seconds());
+        }
+    }
+
+    private static List<String> launcher() {
+        return List.of(Path.of(System.getProperty("steel.home", "."))
+                .toAbsolutePath()
+                .normalize()
+                .resolve("steel")
+                .toString());
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0)) {
+            return socket.getLocalPort();
+        }
+    }
+
+    /** Something that may fail while machines start. */
+    private interface Condition {
+        boolean holds() throws IOException;
+    }
+
+    private static void await(String what, Condition condition) throws IOException, InterruptedException {
+        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(STARTED_WITHIN_S);
+        String last = "";
+        while (true) {
+            try {
+                if (condition.holds()) {
+                    return;
+                }
+            } catch (CommandFailure notYet) {
+                last = notYet.getMessage() + "; ";
+            }
+            if (System.nanoTime() > endNs) {
+                throw new CommandFailure(
+                        CommandFailure.FAILED,
+                        "not within " + STARTED_WITHIN_S + " s: " + what + "; " + last
+                                + "see the logs in the lab's folder");
+            }
+            TimeUnit.MILLISECONDS.sleep(100);
+        }
+    }
+
+    private static String submit(ApiClient client, Path recipe) throws IOException, InterruptedException {
+        ObjectNode body = JsonNodeFactory.instance.objectNode().put("recipe", recipe.toString());
+        String[] job = new String[1];
+        await("the cluster takes a job", () -> {
+            job[0] = client.submit(body, "drill").path("id").asText();
+            return true;
+        });
+        return job[0];
+    }
+
+    private static boolean scale(ApiClient client, String job, int workers) {
+        try {
+            client.change(job, "scale", JsonNodeFactory.instance.objectNode().put("workers", workers));
+            return true;
+        } catch (CommandFailure away) {
+            return false;
+        }
+    }
+
+    private static void stop(ApiClient client, String job) throws IOException, InterruptedException {
+        await("the job stops", () -> {
+            String state = client.job(job).path("state").asText();
+            if (state.equals("running") || state.equals("starting")) {
+                client.change(job, "stop", JsonNodeFactory.instance.objectNode());
+            }
+            return state.equals("stopped");
+        });
+    }
+
+    /** Trains as many steps again, alone and undisturbed. */
+    private CampaignReport report(Disturbed disturbed) throws IOException, InterruptedException {
+        Path run = disturbed.dir();
+        long last = disturbed.steps();
+        Outcome outcome = disturbed.outcome();
+        Path calm = dir.resolve("calm");
+        List<String> command = new ArrayList<>(launcher());
+        command.addAll(List.of("train", disturbed.recipe().toString(), "--dir", calm.toString(), "--workers", "1"));
+        command.addAll(List.of("--set", "train.steps=" + last));
+        Process train = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(dir.resolve("calm.log").toFile())
+                .start();
+        if (train.waitFor() != 0) {
+            throw new CommandFailure(CommandFailure.FAILED, "the run beside it failed: see " + dir.resolve("calm.log"));
+        }
+        boolean sameLedger = Files.mismatch(run.resolve("ledger.jsonl"), calm.resolve("ledger.jsonl")) == -1;
+        return new CampaignReport(
+                seed,
+                between.seconds(),
+                last,
+                outcome.faults(),
+                outcome.time(),
+                outcome.processor(),
+                hash(run, last),
+                hash(calm, last),
+                sameLedger);
+    }
+
+    private static String hash(Path run, long step) throws IOException {
+        return CheckpointHash.ofState(new CheckpointCatalog(new DirectoryStore(run.resolve("checkpoints"))).open(step));
+    }
+}

@@ -1,0 +1,270 @@
+package org.steelworks.ops.cli.lab;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.ops.cli.client.ApiClient;
+import org.steelworks.ops.cli.client.ClusterOptions;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Confirmed;
+import org.steelworks.ops.cli.console.TimeSpan;
+import org.steelworks.ops.cli.train.CheckpointCommand;
+import org.steelworks.ops.lab.LabControl;
+import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.lab.drill.Damage;
+import org.steelworks.ops.lab.drill.FaultKind;
+import org.steelworks.ops.node.process.Signals;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel drill}: breaks something on purpose and says what was promised and what came of it. */
+@Command(
+        name = "drill",
+        description = "Break one thing on purpose, and see what was promised beside what comes of it.",
+        mixinStandardHelpOptions = true,
+        subcommands = DrillCampaignCommand.class,
+        footer = {
+            "",
+            "  steel drill kill node-1/w0          # a worker of this machine; steel status lists them",
+            "  steel drill hang gpu-2 --for 10s    # the node of this machine with all its workers",
+            "  steel drill cut machine-2           # a machine of steel lab, off the network",
+            "  steel drill slow machine-2 --rate 50Mbit",
+            "  steel drill fill runs/mine          # its checkpoints cannot be written for a while",
+            "  steel drill corrupt runs/mine/checkpoints/step-100",
+            "  steel drill campaign --for 10m      # many faults at random, in a lab of its own"
+        })
+public final class DrillCommand implements Runnable {
+    private static final String HERE = "A worker such as node-1/w0, or a node; it must run on this machine.";
+
+    /** How long a fault lasts. */
+    static final class Lasting {
+        @Option(
+                names = "--for",
+                paramLabel = "TIME",
+                converter = TimeSpan.Converter.class,
+                defaultValue = "10s",
+                description = "How long, such as 10s or 2m (default: ${DEFAULT-VALUE}).")
+        private TimeSpan time;
+    }
+
+    /** The link of a machine in a lab. */
+    static final class Link {
+        @Parameters(paramLabel = "MACHINE", description = "Of a lab, such as machine-2.")
+        private String machine;
+
+        @Option(
+                names = "--dir",
+                paramLabel = "D",
+                defaultValue = LabControl.FOLDER,
+                description = "Folder of the lab (default: ${DEFAULT-VALUE}).")
+        private Path lab;
+
+        private Damage harm(String request, int number) throws IOException {
+            return Damage.of(
+                    () -> LabControl.ask(lab, request),
+                    () -> LabControl.ask(lab, "heal " + number),
+                    "type steel lab heal " + number);
+        }
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(
+                spec.commandLine(), "Missing command: kill, hang, cut, slow, fill, corrupt or campaign");
+    }
+
+    private void say(String line) {
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(line);
+        out.flush();
+    }
+
+    @Command(
+            name = "kill",
+            description = "End a worker, or a node with its workers, at once.",
+            mixinStandardHelpOptions = true)
+    int kill(
+            @Mixin ClusterOptions cluster,
+            @Mixin Confirmed confirmed,
+            @Parameters(paramLabel = "NAME", description = HERE) String name)
+            throws IOException, InterruptedException {
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), name);
+        List<ProcessHandle> processes = target.processes();
+        confirmed.require(
+                name,
+                target.isNode()
+                        ? "This ends " + name + " and its workers until you or its service start it again"
+                        : "This ends the process of " + name);
+        DrillWatch watch = watch(client, target, target.isNode() ? FaultKind.KILL_MACHINE : FaultKind.KILL_WORKER);
+        Signals.send("KILL", processes);
+        return watch.follow();
+    }
+
+    @Command(
+            name = "hang",
+            description = "Let a worker, or a node with its workers, stand still.",
+            mixinStandardHelpOptions = true)
+    int hang(
+            @Mixin ClusterOptions cluster,
+            @Mixin Confirmed confirmed,
+            @Mixin Lasting lasting,
+            @Parameters(paramLabel = "NAME", description = HERE) String name)
+            throws IOException, InterruptedException {
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), name);
+        List<ProcessHandle> processes = target.processes();
+        confirmed.require(name, "This stops " + name + " for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.HANG_WORKER);
+        Damage stopped = Damage.of(
+                () -> Signals.send("STOP", processes),
+                () -> Signals.send("CONT", processes),
+                "kill -CONT the processes " + processes);
+        return watch.follow(stopped, lasting.time);
+    }
+
+    @Command(name = "cut", description = "Take a machine of a lab off the network.", mixinStandardHelpOptions = true)
+    int cut(@Mixin ClusterOptions cluster, @Mixin Confirmed confirmed, @Mixin Lasting lasting, @Mixin Link link)
+            throws IOException, InterruptedException {
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), link.machine);
+        int machine = target.machine();
+        confirmed.require(link.machine, "This takes " + link.machine + " off the network for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.CUT_MACHINE);
+        return watch.follow(link.harm("cut " + machine, machine), lasting.time);
+    }
+
+    @Command(name = "slow", description = "Give a machine of a lab a slow network.", mixinStandardHelpOptions = true)
+    int slow(
+            @Mixin ClusterOptions cluster,
+            @Mixin Confirmed confirmed,
+            @Mixin Lasting lasting,
+            @Mixin Link link,
+            @Mixin RateOption limit)
+            throws IOException, InterruptedException {
+        LinkRate rate = limit.rate();
+        ApiClient client = cluster.client();
+        DrillTarget target = DrillTarget.find(client.status(), link.machine);
+        int machine = target.machine();
+        confirmed.require(link.machine, "This limits " + link.machine + " to " + rate + " for " + lasting.time);
+        DrillWatch watch = watch(client, target, FaultKind.SLOW_MACHINE);
+        return watch.follow(link.harm("slow " + machine + " " + rate, machine), lasting.time);
+    }
+
+    /** The loss of a control node has a promise of its own, however it comes about. */
+    private DrillWatch watch(ApiClient client, DrillTarget target, FaultKind kind) {
+        boolean control = target.control() && kind != FaultKind.SLOW_MACHINE;
+        return new DrillWatch(client, target.jobs(), control ? FaultKind.KILL_CONTROL : kind, this::say);
+    }
+
+    @Command(
+            name = "fill",
+            description = "Let the checkpoints of a run fail for a while, as on a full disk.",
+            mixinStandardHelpOptions = true)
+    int fill(
+            @Mixin Confirmed confirmed,
+            @Parameters(paramLabel = "RUN", description = "Folder of the run.") Path run,
+            @Option(
+                            names = "--for",
+                            paramLabel = "TIME",
+                            converter = TimeSpan.Converter.class,
+                            defaultValue = "30s",
+                            description = "How long, such as 30s or 2m (default: ${DEFAULT-VALUE}).")
+                    TimeSpan time)
+            throws IOException, InterruptedException {
+        Path folder = run.resolve(CheckpointLocation.FOLDER);
+        if (!Files.isDirectory(folder)) {
+            throw new CommandFailure(CommandFailure.NOT_FOUND, run + " has no folder " + CheckpointLocation.FOLDER);
+        }
+        confirmed.require(run.toString(), "No checkpoint of " + run + " can be written for " + time);
+        Path aside = run.resolve(CheckpointLocation.FOLDER + ".drill");
+        long before = lines(run);
+        try (Damage full = Damage.of(
+                () -> Files.move(folder, aside),
+                () -> putBack(folder, aside),
+                "move " + aside + " back to " + folder)) {
+            Files.writeString(folder, "steel drill fill put this here, and takes it away again\n");
+            TimeUnit.MILLISECONDS.sleep(time.millis());
+        }
+        long made = lines(run) - before;
+        say("promised: training goes on, the job says what it waits for, and the last good checkpoint stays");
+        say("observed: " + made + " steps meanwhile; steel checkpoint verify " + run + " looks at the checkpoints");
+        return made > 0 ? 0 : CommandFailure.FAILED;
+    }
+
+    private static void putBack(Path folder, Path aside) throws IOException {
+        Files.deleteIfExists(folder);
+        Files.move(aside, folder);
+    }
+
+    private static long lines(Path run) throws IOException {
+        Path metrics = run.resolve("metrics.jsonl");
+        if (!Files.exists(metrics)) {
+            return 0;
+        }
+        try (Stream<String> lines = Files.lines(metrics)) {
+            return lines.count();
+        }
+    }
+
+    @Command(
+            name = "corrupt",
+            description = "Flip one bit of a checkpoint, see whether it is found, and flip it back.",
+            mixinStandardHelpOptions = true)
+    int corrupt(
+            @Mixin Confirmed confirmed,
+            @Parameters(paramLabel = "CHECKPOINT", description = "Folder of one checkpoint.") Path checkpoint)
+            throws IOException {
+        List<Path> files;
+        try (Stream<Path> all = Files.walk(checkpoint)) {
+            files = all.filter(file -> file.toString().endsWith(".safetensors"))
+                    .sorted()
+                    .toList();
+        }
+        if (files.isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND, checkpoint + " has no file of tensors: is it a checkpoint?");
+        }
+        confirmed.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
+        Path file = files.get(files.size() / 2);
+        long at = Files.size(file) / 2;
+        int verified;
+        try (Damage flipped = Damage.of(
+                () -> flip(file, at), () -> flip(file, at), "flip bit 0 of byte " + at + " of " + file + " back")) {
+            verified = new CommandLine(new CheckpointCommand())
+                    .setOut(spec.commandLine().getErr())
+                    .setErr(spec.commandLine().getErr())
+                    .setExecutionExceptionHandler((failure, line, parsed) -> CommandFailure.FAILED)
+                    .execute("verify", checkpoint.toString());
+        }
+        say("promised: a damaged checkpoint is never loaded; the one before takes its place");
+        say("observed: bit 0 of byte " + at + " of " + file.getFileName() + " was "
+                + (verified == 0 ? "NOT found" : "found") + "; it is as before again");
+        return verified == 0 ? CommandFailure.FAILED : 0;
+    }
+
+    private static void flip(Path file, long at) throws IOException {
+        try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+            bytes.seek(at);
+            int value = bytes.read();
+            bytes.seek(at);
+            bytes.write(value ^ 1);
+            bytes.getFD().sync();
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package org.steelworks.ops.cli.lab;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.steelworks.ops.cli.client.ApiClient;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.TimeSpan;
+import org.steelworks.ops.lab.drill.Damage;
+import org.steelworks.ops.lab.drill.FaultKind;
+
+/** How jobs go on after a fault, as the API shows it. Made just before the fault; used once, by one thread. */
+final class DrillWatch {
+    private static final long PATIENCE_MS = 180_000;
+    private static final long LOOK_MS = 20;
+    /** Steps that were decided before the fault have reached the API after so long. */
+    private static final long REPORTED_MS = 1_500;
+
+    private final ApiClient client;
+    private final FaultKind kind;
+    private final Consumer<String> out;
+    /** Jobs that have not gone on yet, with their generation before the fault. */
+    private final Map<String, Long> waiting = new LinkedHashMap<>();
+
+    private final Map<String, Long> stepBefore = new HashMap<>();
+    private final long beganNs;
+    private boolean kept = true;
+
+    DrillWatch(ApiClient client, List<String> jobs, FaultKind kind, Consumer<String> out) {
+        this.client = client;
+        this.kind = kind;
+        this.out = out;
+        jobs.forEach(job -> waiting.put(job, client.job(job).path("generation").asLong()));
+        this.beganNs = System.nanoTime();
+    }
+
+    /** Follows a fault that is mended after its time, whatever the cluster does meanwhile; gives the exit code. */
+    int follow(Damage damage, TimeSpan time) throws IOException, InterruptedException {
+        // on another thread, for a node that stands still holds up whoever asks it
+        CompletableFuture<IOException> mended = CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        damage.close();
+                        return null;
+                    } catch (IOException e) {
+                        return e;
+                    }
+                },
+                CompletableFuture.delayedExecutor(time.millis(), TimeUnit.MILLISECONDS));
+        try (damage) {
+            int exitCode = follow();
+            IOException failure = mended.join();
+            if (failure != null) {
+                throw failure;
+            }
+            return exitCode;
+        }
+    }
+
+    /** Says the promise, and for each job when it went on; gives the exit code. */
+    int follow() throws InterruptedException {
+        if (waiting.isEmpty()) {
+            out.accept("observed: it worked for no job");
+            return 0;
+        }
+        out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.promise(), kind.promisedSeconds()));
+        while (!waiting.isEmpty() && elapsedMs() < PATIENCE_MS) {
+            waiting.keySet().removeIf(this::wentOn);
+            TimeUnit.MILLISECONDS.sleep(LOOK_MS);
+        }
+        for (String job : waiting.keySet()) {
+            out.accept("observed: no step within " + PATIENCE_MS / 1000 + " s; steel job " + job + " says why");
+        }
+        return kept && waiting.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    private boolean wentOn(String job) {
+        JsonNode now;
+        try {
+            now = client.job(job);
+        } catch (CommandFailure failure) {
+            if (failure.exitCode() == CommandFailure.UNREACHABLE) {
+                return false;
+            }
+            throw failure;
+        }
+        long step = now.path("step").asLong();
+        long elapsedMs = elapsedMs();
+        if (elapsedMs < REPORTED_MS || !stepBefore.containsKey(job)) {
+            stepBefore.put(job, step);
+        }
+        // a step is reported once the next one is decided, so the first may be of before the fault
+        boolean sameMembers = step > stepBefore.get(job) + 1;
+        if (now.path("step_generation").asLong(now.path("generation").asLong()) <= waiting.get(job) && !sameMembers) {
+            return false;
+        }
+        kept &= elapsedMs <= 1000 * kind.promisedSeconds();
+        out.accept(String.format(
+                Locale.ROOT,
+                "observed: step %d of job %s after %.2f s, with %d workers",
+                step,
+                job,
+                elapsedMs / 1e3,
+                now.path("workers").asInt()));
+        return true;
+    }
+
+    private long elapsedMs() {
+        return (System.nanoTime() - beganNs) / 1_000_000;
+    }
+}

@@ -1,0 +1,208 @@
+package org.steelworks.ops.cli.lab;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.steelworks.ops.cli.client.UserToken;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.lab.LabCluster;
+import org.steelworks.ops.lab.LabControl;
+import org.steelworks.ops.lab.Relay;
+import org.steelworks.ops.node.wiring.EndSignals;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel lab}: a cluster of several machines on this one, to try, break and learn with. */
+@Command(
+        name = "lab",
+        description = "A cluster of several machines on this one, to try, break and learn with. Needs root.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "  steel lab up --machines 3       # in the foreground; Ctrl-C ends the machines",
+            "  steel submit RECIPE --follow    # in a second terminal",
+            "  steel lab kill 3                # as a power cut does; start brings it back",
+            "  steel lab cut 2                 # off the network; heal connects it again",
+            "  steel lab slow 2 --rate 100Mbit",
+            "",
+            "Machines are network namespaces joined by a bridge that leads nowhere else."
+        })
+public final class LabCommand implements Runnable {
+    private static final int STARTED_WITHIN_S = 120;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "Missing command: up, kill, start, cut, slow, heal or add");
+    }
+
+    @Command(name = "up", description = "Start a lab, in the foreground.", mixinStandardHelpOptions = true)
+    int up(
+            @Option(
+                            names = "--machines",
+                            paramLabel = "N",
+                            defaultValue = "3",
+                            description = "How many (default: ${DEFAULT-VALUE}).")
+                    int machines,
+            @Option(
+                            names = "--workers",
+                            paramLabel = "N",
+                            defaultValue = "1",
+                            description = "Worker processes of each (default: ${DEFAULT-VALUE}).")
+                    int workers,
+            @Option(
+                            names = "--port",
+                            paramLabel = "P",
+                            defaultValue = "7600",
+                            description = "Port of API and dashboard on this machine (default: ${DEFAULT-VALUE}).")
+                    int port,
+            @Option(
+                            names = "--dir",
+                            paramLabel = "D",
+                            defaultValue = LabControl.FOLDER,
+                            description = "Folder with the disks of all machines (default: ${DEFAULT-VALUE}).")
+                    Path dir)
+            throws IOException, InterruptedException, ExecutionException {
+        if (machines < 1 || machines > 250 || workers < 1 || workers > 64) {
+            throw new CommandFailure(CommandFailure.USAGE, "give 1 to 250 machines with 1 to 64 workers each");
+        }
+        if (Files.exists(dir)) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, dir + " is there already: delete it, or name another folder with --dir");
+        }
+        CompletableFuture<Integer> end = EndSignals.first();
+        PrintWriter out = spec.commandLine().getOut();
+        try (LabCluster cluster = new LabCluster(dir, List.of(launcher().toString()), workers);
+                LabControl control = LabControl.serve(dir, cluster)) {
+            for (int i = 0; i < machines; i++) {
+                cluster.add();
+            }
+            cluster.serve(port);
+            awaitAnswer(cluster, end);
+            if (end.isDone()) {
+                return end.get();
+            }
+            String told = UserToken.save(cluster.token());
+            out.println("Cluster http://127.0.0.1:" + port);
+            out.println("Token   " + cluster.token());
+            out.flush();
+            if (!Invocation.of(spec).quiet()) {
+                PrintWriter err = spec.commandLine().getErr();
+                err.println((told == null ? "" : told + "\n") + machines
+                        + " machines start; steel status shows them. Ctrl-C ends them and leaves " + dir + ".");
+                err.flush();
+            }
+            return end.get();
+        }
+    }
+
+    private static Path launcher() {
+        return Path.of(System.getProperty("steel.home", "."))
+                .toAbsolutePath()
+                .normalize()
+                .resolve("steel");
+    }
+
+    private static void awaitAnswer(LabCluster cluster, CompletableFuture<Integer> end)
+            throws IOException, InterruptedException, ExecutionException {
+        for (int i = 0; i < STARTED_WITHIN_S && !cluster.serves(); i++) {
+            try {
+                end.get(1, TimeUnit.SECONDS);
+                return;
+            } catch (TimeoutException e) {
+                // not told to end
+            }
+        }
+        if (!cluster.serves()) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "the first machine did not start within " + STARTED_WITHIN_S + " s; see " + cluster.log(1));
+        }
+    }
+
+    @Command(name = "kill", description = "End a machine as a power cut does.", mixinStandardHelpOptions = true)
+    int kill(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(names = "--wipe", description = "And lose its disk.") boolean wipe,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            throws IOException {
+        int exitCode = ask(dir, "kill " + machine);
+        return wipe ? ask(dir, "wipe " + machine) : exitCode;
+    }
+
+    @Command(name = "start", description = "Start a machine that was killed.", mixinStandardHelpOptions = true)
+    int start(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            throws IOException {
+        return ask(dir, "start " + machine);
+    }
+
+    @Command(name = "cut", description = "Take a machine off the network.", mixinStandardHelpOptions = true)
+    int cut(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(
+                            names = "--data",
+                            description =
+                                    "Only its data plane, as a firewall does that lets nothing but the control link"
+                                            + " through.")
+                    boolean data,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            throws IOException {
+        return ask(dir, (data ? "cut-data " : "cut ") + machine);
+    }
+
+    @Command(name = "slow", description = "Give a machine a slow network.", mixinStandardHelpOptions = true)
+    int slow(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Mixin RateOption limit,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            throws IOException {
+        return ask(dir, "slow " + machine + " " + limit.rate());
+    }
+
+    @Command(name = "heal", description = "Connect a machine again, at full speed.", mixinStandardHelpOptions = true)
+    int heal(
+            @Parameters(paramLabel = "MACHINE") int machine,
+            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            throws IOException {
+        return ask(dir, "heal " + machine);
+    }
+
+    @Command(name = "add", description = "Add one more machine.", mixinStandardHelpOptions = true)
+    int add(@Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir) throws IOException {
+        return ask(dir, "add 0");
+    }
+
+    /** Leads from a file into the network of the machine that this runs on. */
+    @Command(name = "relay", hidden = true)
+    int relay(@Parameters Path socket) throws IOException, InterruptedException, ExecutionException {
+        try (Relay relay = LabCluster.relay(socket)) {
+            return EndSignals.first().get();
+        }
+    }
+
+    private int ask(Path dir, String what) throws IOException {
+        String answer = LabControl.ask(dir, what);
+        if (!answer.isEmpty()) {
+            PrintWriter said = spec.commandLine().getOut();
+            said.println(answer);
+            said.flush();
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,23 @@
+package org.steelworks.ops.cli.lab;
+
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.lab.LinkRate;
+import picocli.CommandLine.Option;
+
+/** How slow the network of a machine is to be. */
+final class RateOption {
+    @Option(
+            names = "--rate",
+            paramLabel = "R",
+            defaultValue = "100Mbit",
+            description = "What it sends and receives at most, each (default: ${DEFAULT-VALUE}).")
+    private String rate;
+
+    LinkRate rate() {
+        try {
+            return LinkRate.of(rate);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+        }
+    }
+}

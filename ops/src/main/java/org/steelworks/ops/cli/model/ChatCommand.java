@@ -1,0 +1,184 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.ops.cli.console.FailureMessage;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel chat}: a conversation with a model. */
+@Command(
+        name = "chat",
+        description = "Talk to a model.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "A line is a message; one that ends with a backslash goes on with the next. Ctrl-C ends an answer, Ctrl-D the"
+                    + " chat. /help lists what else there is. In a pipe each line gets its answer."
+        })
+public final class ChatCommand implements Callable<Integer> {
+    private static final String HELP =
+            """
+            /system TEXT   begin anew with this system message; without TEXT with the model's own
+            /reset         begin anew
+            /save FILE     append the conversation to FILE as a line of JSON
+            /exit          end the chat
+            """;
+    /** Share of the model's longest sequence that is left for an answer, at least. */
+    private static final int ROOM = 4;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(paramLabel = "MODEL", converter = HubArguments.Model.class, description = HubArguments.MODEL)
+    private Path model;
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+    private Path tokenizer;
+
+    @Option(names = "--system", paramLabel = "TEXT", description = "System message.")
+    private String system;
+
+    @Option(
+            names = "--max-new-tokens",
+            paramLabel = "N",
+            description = "Answer with at most N tokens (default: ${DEFAULT-VALUE}).")
+    private int maxNewTokens = 512;
+
+    @Mixin
+    private SamplingOptions sampling;
+
+    @Mixin
+    private DeviceOptions device;
+
+    private final AtomicBoolean interrupted = new AtomicBoolean();
+
+    @Override
+    public Integer call() throws IOException {
+        Conversation conversation = new Conversation(system);
+        try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen());
+                ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
+            loaded.notes().forEach(err()::println);
+            TextGenerator generator = new TextGenerator(loaded);
+            TextGenerator.Settings settings =
+                    new TextGenerator.Settings(maxNewTokens, sampling.of(model), generator.chatStops());
+            if (input.watched()) {
+                err().println("/help lists commands, Ctrl-C ends an answer, Ctrl-D the chat");
+            }
+            for (String line = input.next(); line != null && !line.strip().equals("/exit"); line = input.next()) {
+                if (line.startsWith("/")) {
+                    command(line.strip(), conversation);
+                } else if (!line.isBlank()) {
+                    conversation.user(line);
+                    try {
+                        answer(loaded, generator, settings, conversation);
+                    } catch (RefusedConversation e) {
+                        conversation.takeBack();
+                        err().println("the model's chat template refuses this: " + e.getMessage());
+                    }
+                }
+            }
+        }
+        return 0;
+    }
+
+    private PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    private void command(String line, Conversation conversation) {
+        String[] words = line.split("\\s+", 2);
+        String text = words.length > 1 ? words[1] : null;
+        switch (words[0]) {
+            case "/help" -> err().print(HELP);
+            case "/reset" -> conversation.reset(conversation.system());
+            case "/system" -> conversation.reset(text);
+            case "/save" -> save(text, conversation);
+            default -> err().println("there is no command " + words[0] + "; /help lists them");
+        }
+        err().flush();
+    }
+
+    private void save(String file, Conversation conversation) {
+        if (file == null) {
+            err().println("/save needs the name of a file");
+            return;
+        }
+        try {
+            conversation.save(Path.of(file));
+            err().println("appended to " + file);
+        } catch (IOException e) {
+            err().println("the conversation cannot be written to " + file + ": "
+                    + FailureMessage.of(e).text());
+        }
+    }
+
+    private void answer(
+            LanguageModel loaded, TextGenerator generator, TextGenerator.Settings settings, Conversation conversation)
+            throws IOException {
+        int longest = loaded.spec().maxPositions();
+        int most = longest - Math.min(maxNewTokens, longest / ROOM);
+        int forgotten = conversation.fit(messages -> generator.prompt(messages).length, most);
+        if (forgotten > 0) {
+            err().println("(the model reads " + longest + " tokens: the oldest " + forgotten
+                    + " messages are forgotten)");
+        }
+        int length = generator.prompt(conversation.messages()).length;
+        if (length >= longest) {
+            conversation.takeBack();
+            err().println("this message has " + length + " tokens with what surrounds it, the model reads " + longest
+                    + ": say it shorter");
+            return;
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        StringBuilder said = new StringBuilder();
+        interrupted.set(false);
+        String note = "";
+        try {
+            TextGenerator.Written written = generator.answer(
+                    conversation.messages(),
+                    settings,
+                    piece -> {
+                        said.append(piece);
+                        out.print(piece);
+                        out.flush();
+                    },
+                    interrupted::get);
+            note = note(written.end(), longest);
+        } catch (ComputeCancelled e) {
+            note = "(ended by you)";
+        }
+        out.println();
+        out.flush();
+        conversation.assistant(said.toString());
+        if (!note.isEmpty()) {
+            err().println(note);
+        }
+    }
+
+    private String note(Completion.End end, int longest) {
+        return switch (end) {
+            case LENGTH -> "(cut off after " + maxNewTokens + " tokens: --max-new-tokens allows more)";
+            case MAX_POSITIONS -> "(cut off: the model's " + longest + " tokens are full; /reset begins anew)";
+            case STOP_TOKEN, LISTENER -> "";
+        };
+    }
+}

@@ -1,0 +1,109 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jline.reader.EndOfFileException;
+import org.jline.reader.LineReader;
+import org.jline.reader.LineReaderBuilder;
+import org.jline.reader.UserInterruptException;
+import org.jline.terminal.Terminal;
+import org.jline.terminal.TerminalBuilder;
+import org.steelworks.ops.cli.console.Streams;
+
+/** What a user types, line by line: on a terminal with editing and history, else as it comes. A line that ends with a backslash goes on. */
+abstract class ChatInput implements AutoCloseable {
+    private static final String MORE = "\\";
+
+    /** @param interrupted is set when the user wants an answer to end */
+    static ChatInput of(Streams streams, AtomicBoolean interrupted) throws IOException {
+        return streams.in() == System.in && System.console() != null
+                ? new OnTerminal(interrupted)
+                : new FromPipe(new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)));
+    }
+
+    /** The next message; null at the end. */
+    final String next() throws IOException {
+        StringBuilder message = new StringBuilder();
+        String line = line("> ");
+        while (line != null && line.endsWith(MORE)) {
+            message.append(line, 0, line.length() - MORE.length()).append('\n');
+            line = line("… ");
+        }
+        return line == null && message.isEmpty()
+                ? null
+                : message.append(line == null ? "" : line).toString();
+    }
+
+    /** Null at the end. */
+    abstract String line(String prompt) throws IOException;
+
+    /** Whether somebody reads along. */
+    abstract boolean watched();
+
+    @Override
+    public abstract void close() throws IOException;
+
+    private static final class OnTerminal extends ChatInput {
+        private final Terminal terminal;
+        private final LineReader reader;
+
+        OnTerminal(AtomicBoolean interrupted) throws IOException {
+            terminal = TerminalBuilder.builder().system(true).build();
+            terminal.handle(Terminal.Signal.INT, signal -> interrupted.set(true));
+            reader = LineReaderBuilder.builder()
+                    .terminal(terminal)
+                    // an exclamation mark is one
+                    .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
+                    .build();
+        }
+
+        @Override
+        String line(String prompt) {
+            while (true) {
+                try {
+                    return reader.readLine(prompt);
+                } catch (UserInterruptException e) {
+                    terminal.writer().println("(Ctrl-D or /exit ends the chat)");
+                } catch (EndOfFileException e) {
+                    return null;
+                }
+            }
+        }
+
+        @Override
+        boolean watched() {
+            return true;
+        }
+
+        @Override
+        public void close() throws IOException {
+            terminal.close();
+        }
+    }
+
+    private static final class FromPipe extends ChatInput {
+        private final BufferedReader lines;
+
+        FromPipe(BufferedReader lines) {
+            this.lines = lines;
+        }
+
+        @Override
+        String line(String prompt) throws IOException {
+            return lines.readLine();
+        }
+
+        @Override
+        boolean watched() {
+            return false;
+        }
+
+        @Override
+        public void close() {
+            // standard input is the process's
+        }
+    }
+}

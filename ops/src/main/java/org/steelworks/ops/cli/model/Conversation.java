@@ -1,0 +1,95 @@
+package org.steelworks.ops.cli.model;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.text.chat.ChatMessage;
+
+/** What was said in a chat, oldest first. */
+final class Conversation {
+    /** Counts the tokens of messages as the model reads them. */
+    @FunctionalInterface
+    interface Length {
+        int of(List<ChatMessage> messages) throws IOException;
+    }
+
+    private static final String ASSISTANT = "assistant";
+
+    private final List<ChatMessage> turns = new ArrayList<>();
+    /** Null for the model's own. */
+    private String system;
+
+    Conversation(String system) {
+        this.system = system;
+    }
+
+    /**
+     * Begins anew.
+     *
+     * @param newSystem null for the model's own
+     */
+    void reset(String newSystem) {
+        system = newSystem;
+        turns.clear();
+    }
+
+    String system() {
+        return system;
+    }
+
+    void user(String text) {
+        turns.add(new ChatMessage("user", text));
+    }
+
+    void assistant(String text) {
+        turns.add(new ChatMessage(ASSISTANT, text));
+    }
+
+    /** Takes back what was said last. */
+    void takeBack() {
+        turns.remove(turns.size() - 1);
+    }
+
+    List<ChatMessage> messages() {
+        List<ChatMessage> all = new ArrayList<>();
+        if (system != null) {
+            all.add(new ChatMessage("system", system));
+        }
+        all.addAll(turns);
+        return all;
+    }
+
+    /**
+     * Forgets the oldest turns until the rest has at most so many tokens; the last message stays in any case.
+     *
+     * @return how many messages were forgotten
+     */
+    int fit(Length length, int most) throws IOException {
+        int forgotten = 0;
+        while (turns.size() > 1 && length.of(messages()) > most) {
+            do {
+                turns.remove(0);
+                forgotten++;
+            } while (turns.size() > 1 && turns.get(0).role().equals(ASSISTANT));
+        }
+        return forgotten;
+    }
+
+    /** Appends it to a file as one line, in the form in which models are fine-tuned. */
+    void save(Path file) throws IOException {
+        ObjectNode line = JsonNodeFactory.instance.objectNode();
+        ArrayNode messages = line.putArray("messages");
+        messages()
+                .forEach(message ->
+                        messages.addObject().put("role", message.role()).put("content", message.content()));
+        Files.writeString(
+                file, line + "\n", StandardCharsets.UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+}

@@ -1,0 +1,209 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.steelworks.eval.run.EvalRun;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.run.RescoreRun;
+import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.Style;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.cli.console.ScoreText;
+import org.steelworks.ops.jobs.scores.RunScores;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel eval}: scores a model. */
+@Command(
+        name = "eval",
+        description =
+                "Score a model; a stopped evaluation goes on where it was. Needs --model, --tasks, --data and --out.",
+        mixinStandardHelpOptions = true,
+        subcommands = EvalCompareCommand.class,
+        footer = {
+            "",
+            "Each task reads DIR/TASK, or else DIR, as its data are published: cmmlu test/SUBJECT.csv and dev/SUBJECT.csv,"
+                    + " ceval val/SUBJECT_val.csv, mmlu test/SUBJECT_test.csv, gsm8k test.jsonl, humaneval HumanEval.jsonl; ppl a folder that steel pack"
+                    + " wrote. Results go to D/MODEL/results_TIME.json and samples_TASK_TIME.jsonl."
+        })
+public final class EvalCommand implements Callable<Integer> {
+    private static final String NEWEST = "newest";
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(names = "--model", paramLabel = "D", converter = HubArguments.Model.class, description = HubArguments.MODEL)
+    private Path model;
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+    private Path tokenizer;
+
+    @Option(
+            names = "--tasks",
+            split = ",",
+            paramLabel = "TASK",
+            description = "What to evaluate: cmmlu, ceval, mmlu, gsm8k, humaneval, ppl.")
+    private List<String> tasks;
+
+    @Option(names = "--data", paramLabel = "DIR", description = "Folder of the tasks' data.")
+    private Path data;
+
+    @Option(names = "--out", paramLabel = "D", description = "Folder for the results.")
+    private Path out;
+
+    @Option(names = "--limit", paramLabel = "N", description = "Only the first N samples of each task or subject.")
+    private Long limit;
+
+    @Option(
+            names = "--few-shot",
+            paramLabel = "K",
+            description = "Worked examples in a prompt (default: ${DEFAULT-VALUE}).")
+    private int fewShot;
+
+    @Option(names = "--chat", description = "Ask cmmlu in a chat too, instead of comparing the letters' probabilities.")
+    private boolean chat;
+
+    @Option(names = "--letters", description = "Ask ceval by the letters' probabilities too, instead of in a chat.")
+    private boolean letters;
+
+    @Option(
+            names = "--style",
+            paramLabel = "STYLE",
+            description = "Whose questions: original (Steel-LLM's evaluation) or lm-eval, for cmmlu, ceval and mmlu"
+                    + " (default: ${DEFAULT-VALUE}).")
+    private String style = Style.ORIGINAL.key();
+
+    @Option(
+            names = "--split",
+            paramLabel = "NAME",
+            description = "Part of the exams' data to ask (default: val of ceval, test of the others). The answers of"
+                    + " ceval's test are secret: a file to hand in is written.")
+    private String split = "";
+
+    @Option(names = "--reasoned", description = "Ask ceval for the reasons first.")
+    private boolean reasoned;
+
+    @Option(names = "--partial", description = "Score exams of which subjects are missing.")
+    private boolean partial;
+
+    @Option(
+            names = "--prompt-mappers",
+            split = ",",
+            paramLabel = "OPERATOR",
+            description =
+                    "Cleaning operators that rewrite prompts, as they rewrote the training text (default: those that"
+                            + " the data's prompts.json names; none for none).")
+    private List<String> promptMappers;
+
+    @Option(
+            names = "--checkpoints",
+            paramLabel = "WHICH",
+            description =
+                    "Of a run: newest, or all, which scores each one that has no score yet, and waits for the next"
+                            + " while the run trains (default: ${DEFAULT-VALUE}).")
+    private String checkpoints = NEWEST;
+
+    @Mixin
+    private DeviceOptions device;
+
+    @Option(names = "--json", description = "Print scores as JSON.")
+    private boolean json;
+
+    @Override
+    public Integer call() throws IOException {
+        requireOptions();
+        List<EvalTask> chosen = tasks.stream().map(EvalTask::of).toList();
+        EvalSpec wanted = new EvalSpec(
+                model,
+                tokenizer,
+                chosen,
+                data,
+                out,
+                limit == null ? EvalSpec.ALL : limit,
+                fewShot,
+                List.of("none").equals(promptMappers) ? List.of() : promptMappers,
+                device.chosen(),
+                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split));
+        switch (checkpoints) {
+            case NEWEST -> evaluate(wanted, "");
+            case "all" ->
+                new RunEvaluations(
+                                wanted,
+                                spec.commandLine().getErr(),
+                                (checkpoint, step) -> evaluate(checkpoint, "step " + step))
+                        .follow();
+            default ->
+                throw new CommandFailure(
+                        CommandFailure.USAGE, "--checkpoints is '" + checkpoints + "': there are newest and all");
+        }
+        return 0;
+    }
+
+    /** @param heading of the scores; empty for none */
+    private void evaluate(EvalSpec wanted, String heading) throws IOException {
+        ScoreReport report;
+        try (ProgressLine progress = Invocation.of(spec).progress("evaluating")) {
+            report = EvalRun.run(
+                    wanted, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        report.notes().forEach(err::println);
+        RunScores.add(wanted, report, Clock.systemUTC()).ifPresent(err::println);
+        if (report.resumed() > 0) {
+            err.println(report.resumed() + " samples were done before and are taken over");
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        if (!heading.isEmpty() && !json) {
+            out.println(heading);
+        }
+        ScoreText.print(out, report, json);
+        out.flush();
+        err.println("results: " + report.results());
+    }
+
+    /** They belong to this command alone: picocli would ask for them before rescore, too. */
+    private void requireOptions() {
+        List<String> missing = Stream.of("--model", "--tasks", "--data", "--out")
+                .filter(option -> spec.findOption(option).getValue() == null)
+                .toList();
+        if (!missing.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "Missing required options: " + String.join(", ", missing));
+        }
+    }
+
+    @Command(
+            name = "rescore",
+            description =
+                    "Score the answers of an earlier evaluation again, without a model; new results go beside the old.",
+            mixinStandardHelpOptions = true)
+    int rescore(
+            @Parameters(paramLabel = "DIR", description = "Folder of results, the --out of an evaluation.") Path dir,
+            @Option(names = "--json", description = "Print scores as JSON.") boolean asJson)
+            throws IOException {
+        ScoreReport report = RescoreRun.run(dir);
+        PrintWriter err = spec.commandLine().getErr();
+        report.notes().forEach(err::println);
+        ScoreText.print(spec.commandLine().getOut(), report, asJson);
+        err.println("results: " + report.results());
+        return 0;
+    }
+}

@@ -1,0 +1,143 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.jobs.export.ExportDetails;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel export}: a checkpoint as a Hugging Face folder. */
+@Command(name = "export", description = "Write a checkpoint as a Hugging Face folder.", mixinStandardHelpOptions = true)
+public final class ExportCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "CHECKPOINT",
+            converter = HubArguments.Model.class,
+            description = "A checkpoint, a hub name, or a run's folder, of which the newest sound checkpoint is taken.")
+    private Path checkpoint;
+
+    @Option(names = "--out", required = true, paramLabel = "D", description = "Folder to create.")
+    private Path out;
+
+    @Option(names = "--dtype", paramLabel = "TYPE", description = "float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
+    private String dtype = "float32";
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the run's).")
+    private Path tokenizer;
+
+    @Option(
+            names = "--scores",
+            paramLabel = "DIR",
+            description = "Where steel eval wrote results of these weights, for the card; may be repeated"
+                    + " (default: looked for beside the run and in the present folder).")
+    private List<Path> scores = new ArrayList<>();
+
+    @Option(names = "--name", paramLabel = "TEXT", description = "Name on the model's card (default: D's name).")
+    private String name;
+
+    @Override
+    public Integer call() throws IOException {
+        try (ModelFolder model = ModelFolder.open(checkpoint)) {
+            model.notes().forEach(spec.commandLine().getErr()::println);
+            Path words = tokenizer(model);
+            String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
+            ModelCard card = ExportDetails.card(title, model, checkpoint, scoreFolders());
+            ModelExport.Settings settings =
+                    new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
+            ModelExport.Report report =
+                    new ModelExport(settings, usage(model, words)).export(model.spec(), model.source(), out);
+            spec.commandLine()
+                    .getErr()
+                    .println("wrote " + report.parameters() + " parameters in "
+                            + report.files().size() + " files"
+                            + (words == null
+                                    ? "; it has no tokenizer, as no folder with "
+                                            + String.join(" and ", ExportDetails.TOKENIZER_FILES)
+                                            + " was found: give one with --tokenizer"
+                                    : ""));
+            spec.commandLine().getOut().println(report.folder());
+        }
+        return 0;
+    }
+
+    /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */
+    private static ModelUsage usage(ModelFolder model, Path words) throws IOException {
+        Optional<TrainedPrompt> trained = words == null ? Optional.empty() : TrainedPrompt.of(model, words);
+        if (trained.isPresent()) {
+            return trained.get().usage(words);
+        }
+        Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
+        return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
+    }
+
+    private List<Path> scoreFolders() {
+        Path beside = RunFolder.of(checkpoint).getParent();
+        return !scores.isEmpty() || beside == null ? scores : List.of(beside, Path.of(""));
+    }
+
+    private Path tokenizer(ModelFolder model) throws IOException {
+        if (tokenizer == null) {
+            return runsTokenizer(model);
+        }
+        if (!Files.isDirectory(tokenizer)) {
+            throw new NoSuchFileException(tokenizer + ": there is no such folder; give one with tokenizer.json");
+        }
+        model.checkTokenizer(tokenizer);
+        return tokenizer;
+    }
+
+    /** The first that the model was trained with, or null where there is none at all. */
+    private Path runsTokenizer(ModelFolder model) throws IOException {
+        List<Path> places = new ArrayList<>();
+        if (!Files.exists(checkpoint.resolve("config.json"))) {
+            places.addAll(RunTokenizer.places(RunFolder.of(checkpoint)));
+        }
+        model.tokenizer().ifPresent(places::add);
+        IOException misfit = null;
+        places.removeIf(place -> !ExportDetails.hasTokenizer(place));
+        for (Path place : places) {
+            try {
+                model.checkTokenizer(place);
+                return place;
+            } catch (IOException e) {
+                misfit = misfit == null ? e : misfit;
+            }
+        }
+        if (misfit != null) {
+            throw misfit;
+        }
+        return null;
+    }
+
+    public static DType dtype(String word) {
+        return ExportDetails.dtype(word)
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE, "--dtype " + word + ": a model is exported as float32 or bfloat16"));
+    }
+}

@@ -1,0 +1,127 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.logits.ModelProbe;
+import org.steelworks.gpu.logits.UpdateRows;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.HubArguments;
+import picocli.CommandLine.Option;
+
+/** An update of fine-tuning on given rows, as {@code steel logits} computes it. */
+final class ObjectiveOptions {
+    private static final List<String> TENSORS = List.of(
+            UpdateRows.IDS,
+            UpdateRows.MASK,
+            UpdateRows.LABELS,
+            UpdateRows.PROMPT,
+            UpdateRows.ADVANTAGES,
+            UpdateRows.BEFORE,
+            UpdateRows.ANSWERS);
+
+    @Option(
+            names = "--objective",
+            paramLabel = "KIND",
+            description = "Compute the update of a run of that kind instead: sft, dpo or grpo.")
+    private String kind;
+
+    @Option(
+            names = "--reference",
+            paramLabel = "D",
+            converter = HubArguments.Model.class,
+            description = "Model that dpo and grpo compare with (default: the model itself).")
+    private Path reference;
+
+    @Option(
+            names = "--set",
+            paramLabel = "a.b=c",
+            description = "Set a key of the objective as a recipe does, such as grpo.clip=0.1; may be repeated.")
+    private List<String> sets = new ArrayList<>();
+
+    /** Whether an objective is asked for; refuses options that mean nothing without one. */
+    boolean given() {
+        if (kind == null && (reference != null || !sets.isEmpty())) {
+            throw usage(
+                    "--reference and --set belong to --objective, which is missing: add --objective sft, dpo or grpo");
+        }
+        return kind != null;
+    }
+
+    private static CommandFailure usage(String message) {
+        return new CommandFailure(CommandFailure.USAGE, message);
+    }
+
+    private ObjectiveSpec objective() {
+        RunKind asked = RunKind.of(kind);
+        if (!asked.tunes()) {
+            throw usage("--objective " + kind + ": there are sft, dpo and grpo");
+        }
+        for (String option : sets) {
+            if (!option.startsWith(kind + ".")) {
+                throw usage("--set " + option + ": "
+                        + (asked == RunKind.SFT
+                                ? "sft has no settings; leave it out"
+                                : "only keys of " + kind + " count here, such as " + kind + "."
+                                        + (asked == RunKind.DPO ? "beta" : "clip")));
+            }
+        }
+        return RecipeReader.objective(asked, sets);
+    }
+
+    /** Loss, log-probabilities and, where asked for, gradients of the rows in a file. */
+    List<HostTensor> compute(Path model, Path in, boolean grads, ModelDevice on) throws IOException {
+        ObjectiveSpec objective = objective();
+        UpdateRows rows = rows(objective.kind(), in);
+        try (ModelFolder folder = ModelFolder.open(model);
+                ModelFolder other = ModelFolder.open(reference == null ? model : reference);
+                DeviceThread thread = DeviceThread.start(new DeviceSettings(on.threads(), 1))) {
+            LogitsCommand.checkLength(in, folder.spec(), rows.batch().length());
+            LogitsCommand.checkLength(in, other.spec(), rows.batch().length());
+            FlatVectors weights = folder.weights();
+            FlatVectors others = reference == null ? weights : other.weights();
+            List<HostTensor> results = new ArrayList<>();
+            thread.call("update", () -> {
+                try (KernelLibrary library = KernelLibrary.open(on.placement());
+                        ModelProbe probe = new ModelProbe(library, weights);
+                        ModelProbe compared = new ModelProbe(library, others)) {
+                    ModelProbe.Update update = probe.update(rows, objective, compared, grads, () -> false);
+                    results.add(LogitsCommand.scalar("loss", update.loss()));
+                    results.add(update.logProbs());
+                    results.addAll(LogitsCommand.named(update.gradients()));
+                }
+                return null;
+            });
+            return results;
+        }
+    }
+
+    private static UpdateRows rows(RunKind kind, Path in) throws IOException {
+        Map<String, HostTensor> tensors = new HashMap<>();
+        for (String name : TENSORS) {
+            HostTensor tensor = name.equals(UpdateRows.IDS) ? TensorFile.read(in, name) : TensorFile.numbers(in, name);
+            if (tensor != null) {
+                tensors.put(name, tensor);
+            }
+        }
+        try {
+            return UpdateRows.of(kind, tensors);
+        } catch (IllegalArgumentException e) {
+            throw new FormatException(in + ": " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package org.steelworks.ops.cli.model;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.NoSuchFileException;
+import java.time.Clock;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.ops.jobs.scores.CheckpointSeries;
+import org.steelworks.ops.jobs.scores.NextCheckpoint;
+
+/** Evaluates the checkpoints of a run one after another, as they appear, until the run has ended. */
+final class RunEvaluations {
+    private static final long LOOK_EVERY_NS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Evaluates one of them. */
+    @FunctionalInterface
+    interface One {
+        void evaluate(EvalSpec checkpoint, long step) throws IOException;
+    }
+
+    private final EvalSpec wanted;
+    private final PrintWriter err;
+    private final One one;
+
+    /** @param wanted with the run's folder as the model */
+    RunEvaluations(EvalSpec wanted, PrintWriter err, One one) {
+        this.wanted = wanted;
+        this.err = err;
+        this.one = one;
+    }
+
+    void follow() throws IOException {
+        CheckpointSeries series = CheckpointSeries.of(wanted, Clock.systemUTC());
+        boolean waits = false;
+        while (true) {
+            NextCheckpoint next = series.next();
+            if (next instanceof NextCheckpoint.End end) {
+                err.println("all checkpoints of " + wanted.model() + " are scored, and it has ended: " + end.why());
+                return;
+            }
+            if (next instanceof NextCheckpoint.Take take) {
+                evaluate(series, take.step());
+                waits = false;
+                continue;
+            }
+            if (!waits) {
+                err.println("waits for the next checkpoint of " + wanted.model()
+                        + ", which has not ended (Ctrl-C ends this; the same command goes on)");
+            }
+            waits = true;
+            LockSupport.parkNanos(LOOK_EVERY_NS);
+        }
+    }
+
+    private void evaluate(CheckpointSeries series, long step) throws IOException {
+        err.println("scores step " + step);
+        try {
+            one.evaluate(series.of(step), step);
+        } catch (NoSuchFileException | FormatException e) {
+            Optional<String> passedOver = series.passedOver(step);
+            if (passedOver.isEmpty()) {
+                throw e;
+            }
+            err.println(passedOver.get());
+        }
+        series.done(step);
+    }
+}

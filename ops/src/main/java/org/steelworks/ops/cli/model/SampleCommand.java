@@ -1,0 +1,212 @@
+package org.steelworks.ops.cli.model;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.jobs.finetune.AnswerSampler;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel sample}: several answers to each prompt, of which the right ones become data to learn from. */
+@Command(
+        name = "sample",
+        description = "Have a model answer prompts and keep the right answers as data for fine-tuning.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The folder gets answers.jsonl with all answers and right.jsonl with the right ones as conversations, for a recipe of"
+                    + " kind sft. The same command goes on where it was stopped."
+        })
+public final class SampleCommand implements Callable<Integer> {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String SETTINGS = "sample.json";
+    private static final String RIGHT = "right.jsonl";
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--model",
+            required = true,
+            paramLabel = "D",
+            converter = HubArguments.Model.class,
+            description = HubArguments.MODEL)
+    private Path model;
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+    private Path tokenizer;
+
+    @Option(names = "--prompts", required = true, paramLabel = "F", description = "JSON lines with prompt and answer.")
+    private Path prompts;
+
+    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Folder of the answers.")
+    private Path out;
+
+    @Option(names = "--completions", paramLabel = "N", description = "Answers to each (default: ${DEFAULT-VALUE}).")
+    private int completions = 5;
+
+    @Option(
+            names = "--max-new-tokens",
+            paramLabel = "N",
+            description = "Write at most N tokens (default: ${DEFAULT-VALUE}).")
+    private int maxNewTokens = 1024;
+
+    @Option(
+            names = "--reward",
+            paramLabel = "RULE",
+            description = "What is right: gsm8k, choice_zh or choice_en (default: ${DEFAULT-VALUE}).")
+    private String reward = "gsm8k";
+
+    @Option(
+            names = "--reward-command",
+            arity = "1..*",
+            paramLabel = "PROGRAM",
+            description = "Program that says it instead, as grpo.reward.command.")
+    private List<String> command = List.of();
+
+    @Mixin
+    private SamplingOptions sampling;
+
+    @Mixin
+    private DeviceOptions device;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (completions < 1 || maxNewTokens < 1) {
+            throw new CommandFailure(CommandFailure.USAGE, "--completions and --max-new-tokens must be at least 1");
+        }
+        if (!ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--reward " + reward + ": there are " + ObjectiveSpec.Grpo.REWARDS);
+        }
+        List<String> rows = Files.readAllLines(prompts).stream()
+                .filter(line -> !line.isBlank())
+                .toList();
+        Sampling chosen = sampling.of(model);
+        keepSettings(chosen);
+        ObjectiveSpec.Grpo judged = new ObjectiveSpec.Grpo(
+                completions,
+                0,
+                maxNewTokens,
+                1,
+                1,
+                0,
+                0,
+                0,
+                false,
+                ObjectiveSpec.Mean.TOKEN,
+                reward,
+                command,
+                false,
+                false);
+        try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen())) {
+            loaded.notes().forEach(spec.commandLine().getErr()::println);
+            new AnswerSampler(
+                            loaded,
+                            tokenizerFolder(),
+                            new AnswerSampler.Settings(completions, maxNewTokens, chosen, judged))
+                    .write(rows, out, (done, line) -> say(done, rows.size(), line));
+        }
+        keepRight();
+        return 0;
+    }
+
+    private Path tokenizerFolder() throws IOException {
+        if (tokenizer != null) {
+            return tokenizer;
+        }
+        try (ModelFolder folder = ModelFolder.open(model)) {
+            return folder.tokenizer().orElse(model);
+        }
+    }
+
+    /** Answers of two ways of asking do not belong into one file. */
+    private void keepSettings(Sampling chosen) throws IOException {
+        ObjectNode asked = JsonNodeFactory.instance.objectNode();
+        asked.put("model", model.toAbsolutePath().normalize().toString());
+        asked.put("prompts", prompts.toAbsolutePath().normalize().toString());
+        asked.put("completions", completions).put("max_new_tokens", maxNewTokens);
+        asked.put("reward", command.isEmpty() ? reward : String.join(" ", command));
+        asked.put("sampling", chosen.toString());
+        Path file = out.resolve(SETTINGS);
+        if (Files.exists(file)) {
+            JsonNode before = JSON.readTree(Files.readAllBytes(file));
+            if (!before.equals(asked)) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        out + " has answers that were asked for with " + before + ", not with " + asked
+                                + ": take the same options to go on, or another folder");
+            }
+            return;
+        }
+        Files.createDirectories(out);
+        new AtomicPublish(new DirectoryStore(out)).file("", SETTINGS, JSON.writeValueAsBytes(asked));
+    }
+
+    private void say(long done, int all, ObjectNode line) {
+        long right = 0;
+        for (JsonNode answer : line.path("answers")) {
+            right += isRight(answer) ? 1 : 0;
+        }
+        spec.commandLine()
+                .getErr()
+                .println(String.format(Locale.ROOT, "  prompt %d/%d  %d of %d right", done, all, right, completions));
+    }
+
+    private static boolean isRight(JsonNode answer) {
+        return answer.path("verdict").asText().equals(Verdict.RIGHT.key());
+    }
+
+    /** Of equal answers to a prompt one is enough. */
+    private void keepRight() throws IOException {
+        StringBuilder kept = new StringBuilder();
+        int conversations = 0;
+        for (String text : Files.readAllLines(out.resolve(AnswerSampler.ANSWERS))) {
+            JsonNode line = JSON.readTree(text);
+            Set<String> seen = new HashSet<>();
+            for (JsonNode answer : line.path("answers")) {
+                if (isRight(answer) && seen.add(answer.path("completion").asText())) {
+                    ObjectNode example = JsonNodeFactory.instance.objectNode();
+                    example.putArray("messages")
+                            .add(message("user", line.path("prompt").asText()))
+                            .add(message("assistant", answer.path("completion").asText()));
+                    kept.append(example).append('\n');
+                    conversations++;
+                }
+            }
+        }
+        new AtomicPublish(new DirectoryStore(out))
+                .file("", RIGHT, kept.toString().getBytes(StandardCharsets.UTF_8));
+        spec.commandLine().getOut().println(conversations + " right answers in " + out.resolve(RIGHT));
+    }
+
+    private static ObjectNode message(String role, String content) {
+        return JsonNodeFactory.instance.objectNode().put("role", role).put("content", content);
+    }
+}

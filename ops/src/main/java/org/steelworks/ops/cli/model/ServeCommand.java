@@ -1,0 +1,176 @@
+package org.steelworks.ops.cli.model;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.node.http.HttpSettings;
+import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.serve.ServeSystemSettings;
+import org.steelworks.ops.serve.Serving;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel serve}: an OpenAI-compatible server with a chat page. */
+@Command(
+        name = "serve",
+        description = "Serve models: a chat page, and an API that clients of OpenAI's understand.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "",
+            "The first model is loaded at once, others when they are first asked for. Ctrl-C ends the server; answers in work"
+                    + " are finished first."
+        })
+public final class ServeCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "MODEL",
+            description =
+                    "Model folder, checkpoint, run or hub name (owner/name[@revision]); NAME=MODEL gives it a name.")
+    private List<String> models = List.of();
+
+    @Option(names = "--model", paramLabel = "MODEL", description = "The same; may be repeated.")
+    private List<String> more = List.of();
+
+    @Option(
+            names = "--tokenizer",
+            paramLabel = "DIR",
+            converter = HubArguments.Tokenizer.class,
+            description = "Folder or hub name of the tokenizer (default: the one with each model).")
+    private Path tokenizer;
+
+    @Option(
+            names = "--host",
+            paramLabel = "ADDRESS",
+            description = "Where to listen (default: ${DEFAULT-VALUE}); beyond this machine it takes TLS and a key.")
+    private String host = "127.0.0.1";
+
+    @Option(names = "--port", paramLabel = "P", description = "Port; 0 takes a free one (default: ${DEFAULT-VALUE}).")
+    private int port = 8000;
+
+    @Option(
+            names = "--api-key-file",
+            paramLabel = "FILE",
+            description = "File with the key that clients have to show; STEEL_API_KEY does the same.")
+    private Path keyFile;
+
+    @Option(names = "--api-key", paramLabel = "KEY", description = "The key itself; others on this machine may see it.")
+    private String key;
+
+    @Option(names = "--tls-key-store", paramLabel = "FILE", description = "PKCS12 file with key and certificate.")
+    private Path keyStore;
+
+    @Option(names = "--tls-password-file", paramLabel = "FILE", description = "File with its password.")
+    private Path passwordFile;
+
+    @Option(
+            names = "--slots",
+            paramLabel = "N",
+            description = "Texts computed at once (default: ${DEFAULT-VALUE}). Answers repeat to the byte for one N.")
+    private int slots = 4;
+
+    @Option(
+            names = "--waiting",
+            paramLabel = "N",
+            description = "Texts that may wait; further requests are told to come back (default: ${DEFAULT-VALUE}).")
+    private int waiting = 256;
+
+    @Option(
+            names = "--memory",
+            paramLabel = "SIZE",
+            description = "For all models and texts, such as 8GiB (default: two thirds of this machine's).")
+    private String memory;
+
+    @Mixin
+    private DeviceOptions device;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        CommandFailure.checkRange("--port", port, 0, 65_535);
+        CommandFailure.checkRange("--slots", slots, 1, 1024);
+        CommandFailure.checkRange("--waiting", waiting, 1, 1 << 20);
+        List<String> all = Stream.concat(models.stream(), more.stream()).toList();
+        if (all.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
+        }
+        List<String> local = all.stream().map(this::local).toList();
+        Serving.Options options = new Serving.Options(
+                local, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting);
+        CompletableFuture<Integer> end = EndSignals.first();
+        try (Serving serving = Serving.start(options)) {
+            PrintWriter err = spec.commandLine().getErr();
+            serving.notes().forEach(err::println);
+            PrintWriter out = spec.commandLine().getOut();
+            out.println("Chat  " + serving.url());
+            out.println("API   " + serving.url() + "/v1");
+            out.flush();
+            if (!Invocation.of(spec).quiet()) {
+                err.println("Serving " + String.join(", ", serving.names()) + ". Ctrl-C ends it.");
+            }
+            int exitCode = end.get();
+            err.println("Ending; answers in work are finished first.");
+            return exitCode;
+        }
+    }
+
+    /** A hub model is downloaded now, and is served under its hub name unless it is given another. */
+    private String local(String model) {
+        int equals = model.indexOf('=');
+        Path given = Path.of(model.substring(equals + 1));
+        Path folder = HubArguments.local(spec, given, HubPart.MODEL);
+        return folder.equals(given) ? model : (equals > 0 ? model.substring(0, equals) : given) + "=" + folder;
+    }
+
+    private Optional<String> key() throws IOException {
+        if (key != null && keyFile != null) {
+            throw new CommandFailure(CommandFailure.USAGE, "give --api-key or --api-key-file, not both");
+        }
+        String given = key != null
+                ? key
+                : keyFile != null ? Files.readString(keyFile) : System.getenv().getOrDefault("STEEL_API_KEY", "");
+        if (given.isBlank() && (key != null || keyFile != null)) {
+            throw new CommandFailure(CommandFailure.USAGE, "the API key is empty: clients could not show it");
+        }
+        return given.isBlank() ? Optional.empty() : Optional.of(given.strip());
+    }
+
+    private Optional<SSLContext> tls() {
+        if (keyStore == null && passwordFile == null) {
+            return Optional.empty();
+        }
+        if (keyStore == null || passwordFile == null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--tls-key-store and --tls-password-file belong together");
+        }
+        return Optional.of(HttpSettings.tls(keyStore, passwordFile, "--tls-key-store"));
+    }
+
+    private long bytes() {
+        if (memory == null) {
+            return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                            .getTotalMemorySize()
+                    / 3
+                    * 2;
+        }
+        return ServeSystemSettings.bytes(memory);
+    }
+}

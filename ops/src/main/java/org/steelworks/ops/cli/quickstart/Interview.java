@@ -1,0 +1,42 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.io.IOException;
+import java.util.List;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.text.chat.ChatMessage;
+
+/**
+ * Questions as a user asks them, and how many of the answers say the right fact.
+ *
+ * @param example the first question and its answer
+ * @param known the first question with the right answer, empty where there is none
+ */
+record Interview(int asked, int right, String example, String known) {
+    private static final int ANSWER_TOKENS = 24;
+
+    /** Asks a model, and closes it. */
+    static Interview of(LanguageModel model, List<QuickstartCorpus.Question> questions) throws IOException {
+        try (model) {
+            TextGenerator writer = new TextGenerator(model);
+            TextGenerator.Settings settings =
+                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, writer.chatStops());
+            int right = 0;
+            String example = "";
+            String known = "";
+            for (QuickstartCorpus.Question question : questions) {
+                String answer = writer.answer(
+                                List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
+                        .text();
+                if (answer.contains(question.fact())) {
+                    right++;
+                    known = known.isEmpty() ? question.text() : known;
+                }
+                example = example.isEmpty() ? question.text() + " " + Stages.inOneLine(answer) : example;
+            }
+            return new Interview(questions.size(), right, example, known);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What a newcomer can type after a quickstart: commands that work when they are pasted in the present folder, and in the
+ * checkout's.
+ *
+ * @param home the checkout
+ * @param present folder of the shell
+ * @param dir absolute folder of the quickstart
+ * @param workers of the quickstart's recipe
+ */
+record NextSteps(Path home, Path present, Path dir, int workers) {
+
+    /** Those of this process; the launcher says where the checkout is. */
+    static NextSteps of(Path dir, int workers) {
+        Path present = Path.of("").toAbsolutePath();
+        return new NextSteps(Path.of(System.getProperty("steel.home", present.toString())), present, dir, workers);
+    }
+
+    /** @param question that the model answers, maybe empty */
+    List<String> lines(String question) {
+        String steel = home.equals(present) ? "./steel" : shown(home.resolve("steel"));
+        String model = shown(dir.resolve("model"));
+        return List.of(
+                "",
+                question.isEmpty() ? "Talk to it, or let it write:" : "Talk to it (" + question + "), or let it write:",
+                "  " + steel + " chat " + model,
+                "  " + steel + " serve " + model + "     # in a browser",
+                "  " + steel + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
+                "The same weights without kills, and every checksum:",
+                "  " + steel + " quickstart --workers 1 --kills 0 --dir "
+                        + shown(dir.resolveSibling(dir.getFileName() + "-calm")),
+                "  " + steel + " checkpoint verify " + shown(dir.resolve("run")),
+                "A model of your own text, from any folder (here the bundled stories stand in for it):",
+                "  " + steel + " quickstart --in " + shown(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
+                "The dashboard ended with this command. A cluster that stays prints its address (http://127.0.0.1:7600):",
+                "  " + steel + " up --workers " + workers + " --dir " + shown(dir.resolve("cluster")),
+                "  " + steel + " submit " + shown(dir.resolve("recipe.yaml")) + " --follow     # in a second terminal");
+    }
+
+    /**
+     * After a quickstart on one's own text.
+     *
+     * @param question empty where the text has no conversations
+     */
+    List<String> afterOwnText(String opening, String question) {
+        String steel = home.equals(present) ? "./steel" : shown(home.resolve("steel"));
+        String generate = "  " + steel + " generate --model " + shown(dir.resolve("model"));
+        List<String> lines = new ArrayList<>(List.of(
+                "",
+                "Let it write:",
+                generate + " --prompt " + quoted(opening.isEmpty() ? "..." : opening)
+                        + " --max-new-tokens 200 --temperature 0.8"));
+        if (!question.isEmpty()) {
+            lines.add("Talk to it (" + question + "):");
+            lines.add("  " + steel + " chat " + shown(dir.resolve("model")));
+            lines.add("  " + steel + " serve " + shown(dir.resolve("model")) + "     # in a browser");
+        }
+        lines.addAll(List.of(
+                "Train it longer, or change the recipe and train anew:",
+                "  " + steel + " continue " + shown(dir.resolve("run")) + " --steps +200",
+                "  " + steel + " train " + shown(dir.resolve("recipe.yaml")) + " --dir " + shown(dir.resolve("run-2")),
+                "What was read, kept and dropped, and why:",
+                "  " + shown(dir.resolve("clean/report.html"))));
+        return lines;
+    }
+
+    private static String quoted(String text) {
+        return "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    /** A path as the shell takes it: relative where the shell is in the checkout and the path below it. */
+    private String shown(Path path) {
+        boolean below = home.equals(present) && path.startsWith(present);
+        String text = (below ? present.relativize(path) : path).toString();
+        return text.matches("[\\p{L}\\p{N}_./+@%=:,-]+") ? text : quoted(text);
+    }
+}

@@ -1,0 +1,155 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.NodeLog;
+import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.cli.data.TextOptions;
+import org.steelworks.ops.node.wiring.EndSignals;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code steel quickstart}. */
+@Command(
+        name = "quickstart",
+        description = "The whole product on a bundled corpus: raw files to an evaluated model, with a worker killed on"
+                + " the way and recovered. Three to four minutes. With --in on your own text instead: any folder to a model that"
+                + " writes like it, in the time you give.",
+        mixinStandardHelpOptions = true)
+public final class QuickstartCommand implements Callable<Integer> {
+    private static final int USUAL_MINUTES = 10;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--in",
+            arity = "1..*",
+            paramLabel = "PATH",
+            description = "Your own text: files and folders in any usual format.")
+    private List<Path> in;
+
+    @Option(
+            names = "--minutes",
+            paramLabel = "M",
+            description = "With --in: how long it may take, about (default: " + USUAL_MINUTES + ").")
+    private Integer minutes;
+
+    @Mixin
+    private TextOptions texts;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "Folder for everything (default: quickstart, with --in my-model).")
+    private Path dir;
+
+    @Option(
+            names = "--workers",
+            paramLabel = "N",
+            description = "Worker processes (default: 2, with --in as many as the machine has cores, at most 8).")
+    private Integer workers;
+
+    @Option(
+            names = "--kills",
+            paramLabel = "K",
+            description = "Workers killed on the way (default: 1; none with --in).")
+    private Integer kills;
+
+    @Option(names = "--resume", description = "Go on with an interrupted quickstart.")
+    private boolean resume;
+
+    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: a free one).")
+    private int port;
+
+    @Override
+    public Integer call() throws Exception {
+        try (StatusLine status = Invocation.of(spec).status()) {
+            if (in == null) {
+                bundled(new Screen(status));
+            } else {
+                own(new Screen(status));
+            }
+        } catch (EndSignals.EndAsked asked) {
+            spec.commandLine().getErr().println("Interrupted; go on with --resume");
+            return asked.exitCode();
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+        }
+        return 0;
+    }
+
+    private void bundled(QuickstartConsole console) throws Exception {
+        if (minutes != null) {
+            throw new IllegalArgumentException("--minutes goes with --in: the bundled quickstart has its length");
+        }
+        new QuickstartRun(
+                        new QuickstartSpec(
+                                dir == null ? Path.of("quickstart") : dir,
+                                workers == null ? 2 : workers,
+                                kills == null ? 1 : kills,
+                                resume,
+                                port),
+                        console)
+                .run();
+    }
+
+    private void own(QuickstartConsole console) throws Exception {
+        if (kills != null && kills != 0) {
+            throw new IllegalArgumentException("--kills goes with the bundled quickstart, not with --in");
+        }
+        for (Path path : in) {
+            if (!Files.exists(path)) {
+                throw new NoSuchFileException(
+                        path + ": there is no such file or folder; check the path given with --in");
+            }
+        }
+        int cores = Runtime.getRuntime().availableProcessors();
+        new OwnTextRun(
+                        new OwnTextSpec(
+                                in,
+                                texts.read(),
+                                dir == null ? Path.of("my-model") : dir,
+                                minutes == null ? USUAL_MINUTES : minutes,
+                                workers == null ? Math.min(8, cores) : workers,
+                                resume,
+                                port),
+                        console)
+                .run();
+    }
+
+    private static final class Screen implements QuickstartConsole {
+        private final StatusLine status;
+
+        Screen(StatusLine status) {
+            this.status = status;
+        }
+
+        @Override
+        public void starts(Path node) {
+            NodeLog.into(node);
+        }
+
+        @Override
+        public void say(String line) {
+            status.say(line);
+        }
+
+        @Override
+        public void progress(String stage, double share, FittedLine detail) {
+            status.show(() -> new FittedLine()
+                    .add(String.format(Locale.ROOT, "%-7s %3.0f %%", stage, 100 * share))
+                    .add(detail));
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.data.shard.ShardIndex;
+
+/**
+ * The quickstart's model and recipe: 0.7 million parameters that learn the bundled world in 900 steps of 1,024 tokens.
+ * Looking up the thing that a question names is learned by many steps, hence small ones.
+ */
+final class QuickstartRecipe {
+    /** V of a step. */
+    static final int LEAVES = 4;
+
+    static final int SEQUENCE = 64;
+    static final int STEPS = 900;
+    static final long SEED = 3407;
+    private static final int BATCH = 16;
+    /** A folder may be taken to another machine, or be of another build: there it goes on in a new chapter. */
+    private static final String MACHINES = "other_machines: chapter";
+
+    private QuickstartRecipe() {}
+
+    /** The model for a tokenizer with so many ids. */
+    static ModelSpec model(int vocabulary) {
+        return ModelSpec.builder()
+                .vocabSize(vocabulary)
+                .hiddenSize(128)
+                .layers(2)
+                .maxPositions(512)
+                .heads(4, 4)
+                .feedForward(FeedForwardSpec.swiGlu(344))
+                .tied(true)
+                .tokenIds(vocabulary - 3, vocabulary - 1)
+                .build();
+    }
+
+    /**
+     * The recipe of a quickstart's folder, which also says with which model an earlier build began there; a new one where
+     * there is none. Its paths are relative to it, so that the folder can be moved.
+     */
+    static Path inFolder(Path dir, ShardIndex index, int workers, long steps) throws IOException {
+        Path recipe = dir.resolve("recipe.yaml");
+        String text;
+        if (Files.exists(recipe)) {
+            text = of(workers, Files.readString(recipe));
+        } else {
+            Files.writeString(
+                    dir.resolve("config.json"),
+                    ModelConfigReader.write(model(index.vocabularySize())).toPrettyString() + "\n");
+            text = text(index, workers, steps);
+        }
+        // a killed process leaves the earlier one or this one, never a half
+        Path next = Files.writeString(dir.resolve("recipe.yaml.next"), text);
+        return Files.move(next, recipe, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private static String of(int workers, String recipe) {
+        Matcher config = Pattern.compile("(?m)^  config: (/.*/)config\\.json$").matcher(recipe);
+        String relative = config.find() ? recipe.replace(config.group(1), "") : recipe;
+        return relative.replaceFirst("workers: \\{min: \\d+, max: \\d+\\}", workers(workers))
+                .replace("threads_per_worker: 1}", "threads_per_worker: 1, " + MACHINES + "}");
+    }
+
+    private static String workers(int workers) {
+        return "workers: {min: %d, max: %d}".formatted(workers, workers);
+    }
+
+    private static String text(ShardIndex index, int workers, long steps) {
+        return """
+                kind: pretrain
+                model:
+                  config: config.json
+                  tokenizer: tokenizer
+                data:
+                  train: [{path: shards, weight: 1.0}]
+                  sequence_length: %d
+                train:
+                  steps: %d
+                  global_batch: %d
+                  micro_batch: %d
+                  optimizer: {name: adamw, lr: 8.0e-3, betas: [0.9, 0.95], eps: 1.0e-8, weight_decay: 0.05, grad_clip: 1.0}
+                  schedule: {name: cosine, warmup_steps: 20, min_lr: 3.0e-4}
+                  precision: fp32
+                  seed: %d
+                  ignore_index: %d
+                checkpoint: {every_steps: 225, keep: 2}
+                cluster: {%s, replicas: all, threads_per_worker: 1, %s}
+                """
+                .formatted(
+                        index.blockLength() - 1,
+                        steps,
+                        BATCH,
+                        BATCH / LEAVES,
+                        SEED,
+                        index.vocabularySize() - 3,
+                        workers(workers),
+                        MACHINES);
+    }
+}

@@ -1,0 +1,214 @@
+package org.steelworks.ops.cli.quickstart;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointHash;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.data.clean.flow.InputSet;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.recipe.OperatorRecipeReader;
+import org.steelworks.data.clean.recipe.OperatorRegistry;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.run.EvalRun;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
+import org.steelworks.ops.node.wiring.LocalNode;
+
+/**
+ * The whole product on the bundled corpus: raw files to an evaluated model. Every stage leaves its result in the folder
+ * and is passed over where it is complete, so that a quickstart that was killed goes on with {@code --resume}.
+ */
+public final class QuickstartRun {
+    private static final List<String> SETS =
+            List.of("conversations", "encyclopaedia", "exercises", "programs", "stories");
+    /** Asked at the end. */
+    private static final int QUESTIONS = 50;
+
+    private static final String PROMPT = "苹果是";
+    /** Of the exam, whose questions have four answers. */
+    private static final double CHANCE = 0.25;
+
+    private final QuickstartSpec spec;
+    private final QuickstartConsole console;
+    private final Path dir;
+    private final Stages stages;
+    private final FolderRun run;
+
+    /** Does nothing yet. */
+    public QuickstartRun(QuickstartSpec spec, QuickstartConsole console) {
+        this.spec = spec;
+        this.console = console;
+        this.dir = spec.dir().toAbsolutePath().normalize();
+        this.stages = new Stages(dir, console);
+        this.run = new FolderRun(dir, spec.workers(), console);
+    }
+
+    /** Runs all stages; returns the file with the summary. */
+    public Path run() throws Exception {
+        run.begin(spec.resume(), "corpus", "node");
+        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), spec.workers(), 1, spec.port());
+        console.starts(options.dir());
+        try (LocalNode node = LocalNode.start(options)) {
+            console.say("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
+            PrepareReport cleaned = texts(node);
+            console.say("  kept " + cleaned.total().kept() + " of "
+                    + cleaned.total().documents() + " documents, "
+                    + cleaned.total().quarantined() + " bad records in quarantine");
+            ShardIndex index = stages.run(Stage.PACK, this::pack);
+            console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
+            Recipe recipe = FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps()));
+            String before = stages.run(Stage.SAMPLE_BEFORE, () -> sampleBefore(recipe));
+            console.say("  untrained it writes: " + Stages.inOneLine(before));
+            JobView job = stages.run(Stage.TRAIN, () -> run.train(node, recipe, spec.kills()));
+            CheckpointFolder checkpoint = run.checkpoint(job.step());
+            String sha256 = CheckpointHash.ofWeights(checkpoint);
+            ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
+            Path model = stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, false));
+            ScoreReport scores = stages.run(Stage.EVALUATE, () -> evaluate(model, dir.resolve("corpus/exam")));
+            String sample = stages.run(
+                    Stage.SAMPLE, () -> Stages.sample(LanguageModel.load(model, null, ModelDevice.cpu(1)), PROMPT));
+            Interview interview = stages.run(
+                    Stage.ASK,
+                    () -> Interview.of(
+                            LanguageModel.load(model, null, ModelDevice.cpu(1)),
+                            QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
+            ObjectNode summary = run.summary(cleaned, index, recipe, sha256);
+            RunRecord record = RunRecord.read(dir.resolve("run"));
+            summary.put("kills", record.kills());
+            ArrayNode recoveries = summary.putArray("recovery_seconds");
+            record.recoveries().forEach(recoveries::add);
+            ObjectNode eval = summary.putObject("eval");
+            scores.headline().forEach(eval::put);
+            eval.put("chance", CHANCE);
+            summary.putObject("questions")
+                    .put("asked", interview.asked())
+                    .put("right", interview.right())
+                    .put("known", interview.known());
+            summary.put("answer", interview.example());
+            summary.put("sample_before", before);
+            summary.put("sample", sample);
+            return finish(summary);
+        }
+    }
+
+    /** Makes and cleans the corpus. Where shards were made of one, it stays as it is: another build wrote another. */
+    private PrepareReport texts(LocalNode node) throws Exception {
+        if (Files.exists(dir.resolve("shards").resolve(ShardIndex.FILE))) {
+            Optional<PrepareReport> earlier = ReportFile.read(dir.resolve("clean"));
+            if (earlier.isPresent()) {
+                return earlier.get();
+            }
+        }
+        QuickstartCorpus.Written raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
+        console.say("  " + raw.records() + " raw records in " + raw.files().size() + " files, dirt included");
+        return stages.run(Stage.PREPARE, () -> prepare(node, raw.raw()));
+    }
+
+    private QuickstartCorpus.Written corpus(Path corpus) throws IOException {
+        Files.createDirectories(corpus);
+        return QuickstartCorpus.write(corpus, QuickstartCorpus.DEFAULT_SEED);
+    }
+
+    private PrepareReport prepare(LocalNode node, Path raw) {
+        OperatorRecipeReader recipes = new OperatorRecipeReader(OperatorRegistry.standard());
+        List<InputSet> sets = new ArrayList<>();
+        for (String set : SETS) {
+            String recipe = set.equals("programs") ? "quickstart-code" : "quickstart-text";
+            sets.add(new InputSet(
+                    set, List.of(raw.resolve(set)), RawFormat.AUTO, recipes.bundled(recipe), "bundled " + recipe));
+        }
+        PrepareSpec prepare =
+                PrepareSpec.of(sets, dir.resolve("clean"), Runtime.getRuntime().availableProcessors());
+        return stages.clean(node, prepare);
+    }
+
+    private ShardIndex pack() throws IOException {
+        Path tokenizer = dir.resolve("tokenizer");
+        Files.createDirectories(tokenizer);
+        for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
+            if (Files.exists(tokenizer.resolve(file))) {
+                // shards and runs of the folder name it
+                continue;
+            }
+            try (InputStream in = QuickstartCorpus.class.getResourceAsStream("/quickstart/words/" + file)) {
+                Files.copy(in, tokenizer.resolve(file), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+        List<Path> inputs = SETS.stream()
+                .map(set -> dir.resolve("clean").resolve(set + ".jsonl"))
+                .toList();
+        return stages.pack(inputs, QuickstartRecipe.SEQUENCE + 1);
+    }
+
+    private ScoreReport evaluate(Path model, Path exam) throws IOException {
+        // the corpus has a few subjects of the exam
+        EvalSpec eval = EvalSpec.of(model, List.of(EvalTask.CMMLU), exam, dir.resolve("eval"))
+                .withAsking(new PromptOptions(false, false, true));
+        return EvalRun.run(
+                eval,
+                (task, done, total) -> console.progress(
+                        Stage.EVALUATE.title(),
+                        total == 0 ? 0 : (double) done / total,
+                        new FittedLine().add(done + "/" + total)));
+    }
+
+    /** What the model writes as training begins with it. */
+    private String sampleBefore(Recipe recipe) throws IOException {
+        return Stages.sample(
+                LanguageModel.untrained(
+                        recipe.spec().model().spec(),
+                        recipe.spec().train().seed(),
+                        dir.resolve("tokenizer"),
+                        ModelDevice.cpu(1)),
+                PROMPT);
+    }
+
+    private Path finish(ObjectNode summary) throws IOException {
+        Path file = stages.write(summary);
+        console.say("");
+        console.say(String.format(
+                Locale.ROOT,
+                "Loss %.2f -> %.2f, exam %.0f %% (chance %.0f %%), total %.0f s",
+                summary.path("first_loss").asDouble(),
+                summary.path("last_loss").asDouble(),
+                100 * summary.path("eval").path("cmmlu").asDouble(),
+                100 * CHANCE,
+                summary.path("seconds").path("total").asDouble()));
+        console.say("Before:  " + Stages.inOneLine(summary.path("sample_before").asText()));
+        console.say("After:   " + Stages.inOneLine(summary.path("sample").asText()));
+        console.say(
+                String.format(Locale.ROOT, "Asked:   %s", summary.path("answer").asText()));
+        console.say(String.format(
+                Locale.ROOT,
+                "         %d of %d answers to questions like this one name the right kind",
+                summary.path("questions").path("right").asInt(),
+                summary.path("questions").path("asked").asInt()));
+        console.say("Weights: sha256 " + summary.path("weights_sha256").asText());
+        console.say("Summary: " + file);
+        NextSteps.of(dir, spec.workers())
+                .lines(summary.path("questions").path("known").asText())
+                .forEach(console::say);
+        return file;
+    }
+}

@@ -1,0 +1,147 @@
+package org.steelworks.ops.cli.quickstart;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.data.clean.actor.PrepareRun;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.pack.PackRules;
+import org.steelworks.data.pack.PackRun;
+import org.steelworks.data.pack.PackSpec;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.node.wiring.LocalNode;
+
+/** The stages that every quickstart has, in one folder, shown as they go on. */
+final class Stages {
+    private static final int SAMPLE_TOKENS = 40;
+
+    private final Path dir;
+    private final QuickstartConsole console;
+    private final Map<Stage, Double> seconds = new EnumMap<>(Stage.class);
+    private final long startNs = System.nanoTime();
+
+    Stages(Path dir, QuickstartConsole console) {
+        this.dir = dir;
+        this.console = console;
+    }
+
+    interface Work<T> {
+        T run() throws Exception;
+    }
+
+    <T> T run(Stage stage, Work<T> work) throws Exception {
+        console.progress(stage.title(), 0, new FittedLine());
+        long fromNs = System.nanoTime();
+        T result = work.run();
+        seconds.put(stage, (System.nanoTime() - fromNs) / 1e9);
+        console.say(String.format(Locale.ROOT, "%s: done in %.1f s", stage.title(), seconds.get(stage)));
+        return result;
+    }
+
+    /** Seconds since the first stage. */
+    double elapsed() {
+        return (System.nanoTime() - startNs) / 1e9;
+    }
+
+    PrepareReport clean(LocalNode node, PrepareSpec prepare) {
+        PrepareRun run = PrepareRun.start(
+                prepare,
+                node.system(),
+                progress -> console.progress(
+                        Stage.PREPARE.title(),
+                        share(progress.bytesDone(), progress.bytesTotal()),
+                        new FittedLine().add(progress.documents() + " documents")));
+        try {
+            return run.report().toCompletableFuture().join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    /** Packs with the tokenizer of the folder, unless that is done. */
+    ShardIndex pack(List<Path> inputs, int blockLength) throws IOException {
+        Path shards = dir.resolve("shards");
+        if (Files.exists(shards.resolve(ShardIndex.FILE))) {
+            return ShardIndex.read(shards);
+        }
+        PackSpec pack = new PackSpec(
+                inputs,
+                dir.resolve("tokenizer"),
+                shards,
+                blockLength,
+                PackSpec.FIT,
+                new PackRules.Corrected(FieldRule.TEXT),
+                Runtime.getRuntime().availableProcessors());
+        return PackRun.run(
+                        pack,
+                        progress -> console.progress(
+                                Stage.PACK.title(),
+                                share(progress.bytesRead(), progress.bytesTotal()),
+                                new FittedLine().add(progress.tokens() + " tokens")))
+                .index();
+    }
+
+    private static double share(long done, long total) {
+        return total == 0 ? 0 : (double) done / total;
+    }
+
+    /**
+     * Exports to {@code model}, unless that is done.
+     *
+     * @param draws whether it draws its words, unless told otherwise, or says the likeliest
+     */
+    Path export(CheckpointFolder checkpoint, ModelCard card, boolean draws) throws IOException {
+        Path model = dir.resolve("model");
+        if (!Files.exists(model.resolve("config.json"))) {
+            ModelExport.Settings settings = new ModelExport.Settings(
+                    DType.F32, ModelExport.DEFAULT_SHARD_BYTES, dir.resolve("tokenizer"), card, draws);
+            new ModelExport(settings).export(checkpoint, model);
+        }
+        return model;
+    }
+
+    /** What a model writes behind a prompt, and closes it. */
+    static String sample(LanguageModel model, String prompt) throws IOException {
+        try (model) {
+            TextGenerator writer = new TextGenerator(model);
+            TextGenerator.Settings settings =
+                    new TextGenerator.Settings(SAMPLE_TOKENS, Sampling.GREEDY, writer.usualStops());
+            return prompt
+                    + writer.complete(prompt, settings, piece -> {}, () -> false)
+                            .text();
+        }
+    }
+
+    static String inOneLine(String text) {
+        return text.replaceAll("\\p{Cntrl}+", " ");
+    }
+
+    /** Writes {@code summary.json} with the times of the stages. */
+    Path write(ObjectNode summary) throws IOException {
+        ObjectNode times = summary.putObject("seconds");
+        seconds.forEach((stage, took) -> times.put(stage.key(), took));
+        times.put("total", elapsed());
+        Path file = dir.resolve("summary.json");
+        Path next = dir.resolve("summary.json.next");
+        Files.writeString(next, summary.toPrettyString() + "\n");
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        return file;
+    }
+}

@@ -1,0 +1,86 @@
+package org.steelworks.ops.cli.recipe;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.Setting;
+import org.steelworks.ops.cli.console.DownloadProgress;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Reads the recipes of commands, which may ask the hub, and downloads the models that they name. */
+public final class HubRecipes {
+    private HubRecipes() {}
+
+    /**
+     * Reads a recipe and pins its hub names. Downloads no weights.
+     *
+     * @param dir a folder whose run, if it has one, keeps its commits; or null
+     */
+    public static Recipe read(CommandSpec command, Path file, Overrides overrides, Path dir) {
+        try (DownloadProgress progress = new DownloadProgress(command)) {
+            Hub hub = new Hub(HubSettings.ofProcess(), progress);
+            return RunRecipes.reader().withHub(hub.keeping(recorded(dir))).read(file, overrides);
+        }
+    }
+
+    /** The hub models of the run in a folder, or of the stages of the pipeline in it. */
+    private static List<HubUse> recorded(Path dir) {
+        if (dir == null) {
+            return List.of();
+        }
+        List<HubUse> uses = new ArrayList<>();
+        try (Stream<Path> inside = Files.list(dir)) {
+            Stream<Path> stages =
+                    inside.filter(one -> one.getFileName().toString().matches("[0-9]+-[a-z]+"));
+            for (Path run : Stream.concat(Stream.of(dir), stages.sorted()).toList()) {
+                Path recipe = run.resolve(RunFolder.RECIPE);
+                if (Files.isRegularFile(recipe)) {
+                    uses.addAll(RunRecipes.reader().hubNames(Files.readString(recipe), RunFolder.RECIPE, run));
+                }
+            }
+            return uses;
+        } catch (IOException e) {
+            // a new run has no folder yet; one that cannot be read is reported when the run opens it
+            return uses;
+        }
+    }
+
+    /** Downloads all that a run of the recipe needs. */
+    public static void download(CommandSpec command, Recipe recipe) {
+        warnOfMissing(command, recipe);
+        recipe.hubModels().forEach(use -> HubArguments.fetch(command, use.name(), use.part()));
+    }
+
+    /** Downloads only the tokenizer of a fine-tuning recipe. */
+    public static void downloadTokenizer(CommandSpec command, Recipe recipe) {
+        String key = recipe.spec().model().tokenizer() == null ? "model.init" : "model.tokenizer";
+        recipe.hubModels().stream()
+                .filter(use -> use.key().equals(key))
+                .forEach(use -> HubArguments.fetch(command, use.name(), HubPart.TOKENIZER));
+    }
+
+    /** Says why a value that looks like a hub name is taken as a path, before somebody else misses that path. */
+    public static void warnOfMissing(CommandSpec command, Recipe recipe) {
+        for (Setting setting : recipe.settings()) {
+            if (setting.notOnHub() != null) {
+                command.commandLine()
+                        .getErr()
+                        .println("warning: " + setting.key() + ": there is no folder " + setting.text() + ", and "
+                                + setting.notOnHub().getMessage());
+            }
+        }
+        recipe.stages().forEach(stage -> warnOfMissing(command, stage));
+    }
+}

@@ -1,0 +1,138 @@
+package org.steelworks.ops.cli.recipe;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeProblem;
+import org.steelworks.core.recipe.Setting;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * What a training recipe may do that nobody wants, seen from the recipe, the shards' indexes and the tokenizer. Nothing of it
+ * stops a run. Files that are not here or cannot be read are left to those who need them. Waits for disks.
+ */
+public final class RecipeAdvice {
+    private final Recipe recipe;
+    private final RunSpec spec;
+    private final int blockLength;
+
+    private RecipeAdvice(Recipe recipe) {
+        this.recipe = recipe;
+        this.spec = recipe.spec();
+        this.blockLength = spec.data().sequenceLength() + 1;
+    }
+
+    /** Each with the place of its key; none for recipes that read no shards. */
+    public static List<RecipeProblem> of(Recipe recipe) {
+        return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).all() : List.of();
+    }
+
+    private List<RecipeProblem> all() {
+        List<RecipeProblem> advice = new ArrayList<>();
+        OptionalInt end = endToken();
+        if (end.isPresent()) {
+            EndTokenRule.ofRecipe(spec.train().ignoreIndex(), end.getAsInt())
+                    .ifPresent(said -> advice.add(problem("train.ignore_index", said)));
+        }
+        List<ShardSource> train = spec.data().train();
+        List<PassesRule.Set> sets = new ArrayList<>();
+        for (ShardSource source : train) {
+            sets.add(new PassesRule.Set(source.path(), source.weight(), blocks(Path.of(source.path()))));
+        }
+        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), sets)
+                .ifPresent(said -> advice.add(problem("train.steps", said)));
+        return advice;
+    }
+
+    private RecipeProblem problem(String key, Advice said) {
+        return new RecipeProblem(RecipeProblem.Code.CONTRADICTION, place(recipe, key), key, said.what(), said.hint());
+    }
+
+    /** Where a key's value comes from, such as {@code recipe.yaml:12}. */
+    static String place(Recipe recipe, String key) {
+        return recipe.settings().stream()
+                .filter(setting -> setting.key().equals(key))
+                .map(Setting::origin)
+                .map(origin -> origin.detail().isEmpty() ? origin.toString() : origin.detail())
+                .findFirst()
+                .orElse("recipe");
+    }
+
+    /** As the shards have it, or else the tokenizer. */
+    private OptionalInt endToken() {
+        for (ShardSource source : spec.data().train()) {
+            Optional<ShardIndex> index = index(Path.of(source.path()));
+            if (index.isPresent()) {
+                return OptionalInt.of(index.get().eosId());
+            }
+        }
+        String tokenizer = spec.model().tokenizer();
+        if (tokenizer == null || !Files.isDirectory(Path.of(tokenizer))) {
+            return OptionalInt.empty();
+        }
+        try (Tokenizer words = Tokenizer.open(Path.of(tokenizer))) {
+            return words.special().eos();
+        } catch (IOException e) {
+            return OptionalInt.empty();
+        }
+    }
+
+    private static Optional<ShardIndex> index(Path folder) {
+        try {
+            return Files.isRegularFile(folder.resolve(ShardIndex.FILE))
+                    ? Optional.of(ShardIndex.read(folder))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Blocks that hold text, or 0 where that cannot be told. */
+    private long blocks(Path path) {
+        Optional<ShardIndex> index = index(path);
+        if (index.isPresent()) {
+            int length = index.get().blockLength();
+            return index.get().shards().stream()
+                    .mapToLong(shard -> (shard.tokens() + length - 1) / length)
+                    .sum();
+        }
+        if (!Files.exists(path)) {
+            return 0;
+        }
+        try (Stream<Path> files = Files.walk(path, 2)) {
+            long elements = 0;
+            for (Path file :
+                    files.filter(file -> file.toString().endsWith(".bin")).toList()) {
+                elements += elements(file);
+            }
+            return elements / blockLength;
+        } catch (IOException | java.io.UncheckedIOException e) {
+            return 0;
+        }
+    }
+
+    private static long elements(Path file) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(ShardHeader.BYTES);
+        try (FileChannel channel = FileChannel.open(file)) {
+            int read = 0;
+            while (read >= 0 && header.hasRemaining()) {
+                read = channel.read(header);
+            }
+            return ShardHeader.decode(header.flip(), channel.size(), file.toString())
+                    .elements();
+        }
+    }
+}

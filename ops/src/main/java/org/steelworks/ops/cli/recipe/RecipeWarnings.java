@@ -1,0 +1,108 @@
+package org.steelworks.ops.cli.recipe;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeProblem;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.jobs.files.SettingsRule;
+import org.steelworks.ops.jobs.files.SettingsRule.Cpus;
+import org.steelworks.ops.jobs.files.SettingsRule.Warning;
+import org.steelworks.ops.jobs.finetune.ExampleCount;
+
+/** Prints what {@link SettingsRule} finds in a recipe and its stages, each with the place of its key. Waits for disks. */
+public final class RecipeWarnings {
+    /** For machines of which nothing is known. */
+    private static final Cpus UNKNOWN = new Cpus(0, 0, 0);
+
+    private RecipeWarnings() {}
+
+    /** Workers of a recipe on machines like this one. */
+    public static Cpus here(Recipe recipe, int workers, int machines) {
+        return new Cpus(
+                workers,
+                recipe.spec().cluster().threadsPerWorker(),
+                machines * Runtime.getRuntime().availableProcessors());
+    }
+
+    /** Prints the warnings of a recipe that trains. */
+    public static void print(Recipe recipe, Cpus cpus, PrintWriter err) {
+        print(recipe, "", cpus, err);
+    }
+
+    /**
+     * Prints the warnings of a job of any kind.
+     *
+     * @param status of its cluster, as the API gives it
+     */
+    public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
+        if (recipe.spec().kind().trains()) {
+            print(recipe, "", cluster(recipe.spec(), job, status), err);
+        }
+        for (int i = 0; i < recipe.stages().size(); i++) {
+            Recipe stage = recipe.stages().get(i);
+            if (stage.spec().kind().trains()) {
+                print(stage, "stages." + (i + 1) + ".", cluster(stage.spec(), job, status), err);
+            }
+        }
+    }
+
+    /** Cores are not idle where another job may take them. */
+    private static Cpus cluster(RunSpec run, String job, JsonNode status) {
+        for (JsonNode other : status.path("jobs")) {
+            String state = other.path("state").asText();
+            if (!other.path("id").asText().equals(job)
+                    && !Set.of("succeeded", "failed", "stopped").contains(state)) {
+                return UNKNOWN;
+            }
+        }
+        Set<String> nodes = new HashSet<>();
+        status.path("workers").forEach(worker -> nodes.add(worker.path("node").asText()));
+        int cores = 0;
+        for (JsonNode node : status.path("nodes")) {
+            cores += nodes.contains(node.path("name").asText())
+                    ? node.path("cores").asInt()
+                    : 0;
+        }
+        int workers =
+                Math.min(run.cluster().maxWorkers(), status.path("workers").size());
+        return new Cpus(workers, run.cluster().threadsPerWorker(), cores);
+    }
+
+    private static void print(Recipe recipe, String prefix, Cpus cpus, PrintWriter err) {
+        RunSpec run = recipe.spec();
+        TrainSpec train = run.train();
+        long parameters = ParameterTable.of(run.model().spec()).elements();
+        Stream.of(
+                        warmup(run),
+                        SettingsRule.rate(run.kind(), train.optimizer().lr(), parameters),
+                        SettingsRule.idleCores(train, cpus))
+                .flatMap(Optional::stream)
+                .map(found -> new RecipeProblem(
+                        RecipeProblem.Code.CONTRADICTION,
+                        RecipeAdvice.place(recipe, found.key()),
+                        prefix + found.key(),
+                        found.what(),
+                        found.hint()))
+                .forEach(problem -> err.println("warning: " + problem));
+    }
+
+    private static Optional<Warning> warmup(RunSpec run) {
+        try {
+            OptionalLong steps =
+                    ExampleCount.stepsBelow(run, run.train().schedule().warmupSteps());
+            return steps.isEmpty() ? Optional.empty() : SettingsRule.warmup(run.train(), steps.getAsLong());
+        } catch (IOException e) {
+            // the run reads the same files and reports what is wrong with them
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package org.steelworks.ops.cli.train;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.jobs.curves.StepMetricsJson;
+import org.steelworks.ops.jobs.files.Eta;
+import org.steelworks.ops.node.wiring.JobFollower;
+
+/** Shows a training run: its steps as a {@link StatusLine}; losses, joins and recoveries as they happen. */
+final class ConsoleProgress implements JobFollower.Listener {
+    private static final List<String> SHOWN = List.of(
+            "examples",
+            "lost",
+            "expelled",
+            "recovered",
+            "joined",
+            "overdue",
+            "non_finite",
+            "differs",
+            "slow",
+            "steady",
+            "checkpoint_failed",
+            "data_added",
+            "data_mixed",
+            "feed",
+            "working",
+            "repeating",
+            "validated",
+            "failed");
+
+    private static final String REWARD = "reward";
+
+    private final StatusLine status;
+    /** Of the curve: losses, or rewards where a run has them, for the loss of such a run says nothing. */
+    private final List<Double> curve = new ArrayList<>();
+
+    private final Eta eta = new Eta();
+    private long steps;
+    private JsonNode last;
+    private boolean began;
+
+    ConsoleProgress(StatusLine status) {
+        this.status = status;
+    }
+
+    @Override
+    public void earlier(JsonNode metrics) {
+        last = metrics;
+        curve.add(watched(metrics));
+    }
+
+    @Override
+    public void step(JsonNode metrics) {
+        began = true;
+        last = metrics;
+        curve.add(watched(metrics));
+        eta.took(metrics.path("seconds").asDouble());
+        long step = metrics.path("step").asLong();
+        sayValidation(step - 1, metrics.path(StepMetricsJson.VALIDATION_LOSS_BEFORE));
+        sayValidation(step, metrics.path(StepMetricsJson.VALIDATION_LOSS));
+        sayReward(step - 1, metrics.path(StepMetricsJson.VALIDATION_REWARD_BEFORE));
+        sayReward(step, metrics.path(StepMetricsJson.VALIDATION_REWARD));
+        status.show(this::line);
+    }
+
+    private static double watched(JsonNode metrics) {
+        return metrics.path(metrics.has(REWARD) ? REWARD : "loss").asDouble();
+    }
+
+    private void sayReward(long step, JsonNode reward) {
+        if (reward.isNumber()) {
+            status.say(
+                    String.format(Locale.ROOT, "  step %d: reward of held-out prompts %.3f", step, reward.asDouble()));
+        }
+    }
+
+    private void sayValidation(long step, JsonNode loss) {
+        if (loss.isNumber()) {
+            status.say(String.format(
+                    Locale.ROOT,
+                    "  step %d: validation loss %.4f, perplexity %.2f",
+                    step,
+                    loss.asDouble(),
+                    Math.exp(loss.asDouble())));
+        }
+    }
+
+    @Override
+    public void event(JsonNode event) {
+        String type = event.path("type").asText();
+        if (!SHOWN.contains(type) || (type.equals("joined") && !began)) {
+            return;
+        }
+        String seconds = type.equals("recovered")
+                ? String.format(
+                        Locale.ROOT,
+                        " after %.2f s",
+                        event.path("recovery_seconds").asDouble())
+                : "";
+        status.say(String.format(
+                Locale.ROOT,
+                "  %s%s %s%s: %s",
+                event.path("step").isIntegralNumber()
+                        ? "step " + event.path("step").asLong() + ": "
+                        : "",
+                type,
+                event.path("worker").asText(""),
+                seconds,
+                event.path("reason").asText()));
+    }
+
+    @Override
+    public void state(JobView job) {
+        steps = job.steps();
+        if (job.state().ended() && last != null) {
+            status.showNow(line());
+            status.keep();
+        }
+    }
+
+    private FittedLine line() {
+        long step = last.path("step").asLong();
+        return goal(new FittedLine().add("  step " + step + "/" + steps))
+                .add(
+                        String.format(
+                                Locale.ROOT, "grad %.2f", last.path("grad_norm").asDouble()),
+                        5)
+                .add(String.format(Locale.ROOT, "lr %.1e", last.path("lr").asDouble()), 4)
+                .add(
+                        String.format(
+                                Locale.ROOT,
+                                "%,d tok/s",
+                                Math.round(last.path("tokens_per_second").asDouble())),
+                        1)
+                .add(last.path("workers").asInt() + " workers", 3)
+                .add("left " + Eta.text(eta.left(Math.max(0, steps - step))));
+    }
+
+    /** What the run is to make larger or smaller. */
+    private FittedLine goal(FittedLine line) {
+        if (last.has(REWARD)) {
+            return line.add(figure("reward %.3f", REWARD))
+                    .curve(curve, 2)
+                    .add(figure("kl %.4f", "kl"))
+                    .add(figure("length %.0f", "completion_tokens"));
+        }
+        line.add(figure("loss %.3f", "loss")).curve(curve, 2);
+        return last.has("reward_margin")
+                ? line.add(figure("margin %.3f", "reward_margin")).add(figure("accuracy %.2f", "reward_accuracy"))
+                : line;
+    }
+
+    private String figure(String format, String key) {
+        return String.format(Locale.ROOT, format, last.path(key).asDouble());
+    }
+}

@@ -1,0 +1,53 @@
+package org.steelworks.ops.cli.train;
+
+import java.nio.file.Path;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.optim.LearningRateSchedule;
+
+/** Whether steps that a run is given would be computed for nothing, because their learning rate is 0. */
+public final class IdleStepsRule {
+    private IdleStepsRule() {}
+
+    /**
+     * Decides.
+     *
+     * @param train with the new steps
+     * @param done steps before them
+     * @param run its folder, for the advice
+     * @return why steps would change nothing and what to do, or null where all of them change something
+     */
+    public static String reason(TrainSpec train, long done, Path run) {
+        long idle = train.steps() - firstIdle(train, done);
+        if (idle == 0) {
+            return null;
+        }
+        long useful = train.steps() - done - idle;
+        String what = useful == 0
+                ? "The learning rate of all " + idle + " new steps is 0, they would change nothing"
+                : "The learning rate is 0 from step " + (done + useful + 1) + " on, so the last " + idle
+                        + " new steps would change nothing";
+        return what + ": the " + train.schedule().name().key() + " schedule ends at step "
+                + train.schedule().decaySteps()
+                + " (train.schedule.decay_steps) with a learning rate of 0 (train.schedule.min_lr), and a run keeps its"
+                + " schedule. " + (useful == 0 ? "" : "Give --steps +" + useful + ". ")
+                + "To train these weights further, begin a new run with them: steel export " + run
+                + " --out W, then model.init: W in a recipe with a schedule of its own. A recipe whose min_lr is above 0,"
+                + " or whose schedule is constant, can always be continued. --rate-zero computes the steps all the same";
+    }
+
+    /** The first new step, counted from 0, without a rate; the schedule does not rise again once it has fallen to 0. */
+    private static long firstIdle(TrainSpec train, long done) {
+        LearningRateSchedule schedule = LearningRateSchedule.of(train);
+        long low = done;
+        long high = train.steps();
+        while (low < high) {
+            long middle = low + (high - low) / 2;
+            if (schedule.rate(middle) == 0) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+}

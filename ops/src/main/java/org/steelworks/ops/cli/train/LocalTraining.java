@@ -1,0 +1,177 @@
+package org.steelworks.ops.cli.train;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.NodeLog;
+import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.cli.recipe.NewChapter;
+import org.steelworks.ops.cli.recipe.RecipeAdvice;
+import org.steelworks.ops.cli.recipe.RecipeWarnings;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.files.RunThreads;
+import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.jobs.train.TrainingSettings;
+import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.node.wiring.TrainJob;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** Training on an embedded cluster of this machine, followed on the console. */
+final class LocalTraining {
+    @Option(
+            names = "--workers",
+            paramLabel = "N",
+            description = "Worker processes (default: the recipe's maximum, at most the machine's cores).")
+    private Integer workers;
+
+    @Option(
+            names = "--threads",
+            paramLabel = "T",
+            description = "Threads of a worker's kernels; part of the fingerprint.")
+    private Integer threads;
+
+    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: a free one).")
+    private int port;
+
+    @Mixin
+    private NewChapter chapter;
+
+    private boolean succeeded;
+
+    /** What the options change in the recipe. */
+    List<String> overrides() {
+        List<String> overrides = new ArrayList<>();
+        if (workers != null) {
+            overrides.add("cluster.workers.min=" + workers);
+            overrides.add("cluster.workers.max=" + workers);
+        }
+        if (threads != null) {
+            overrides.add("cluster.threads_per_worker=" + threads);
+        }
+        return overrides;
+    }
+
+    /** Whether a folder has steps of a run. */
+    static boolean holdsRun(Path folder) {
+        return Files.exists(folder.resolve("metrics.jsonl")) || Files.exists(folder.resolve("ledger.jsonl"));
+    }
+
+    /**
+     * Runs a recipe to its end.
+     *
+     * @param recipe with the {@link #overrides}
+     * @param name what to call it
+     * @param folder of the run's files; absolute
+     * @return exit code
+     * @throws CommandFailure when the folder holds another run, or the run fails
+     * @throws DeviceMissingException when this machine has no device as the recipe wants
+     */
+    int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+        RunThreads there = RunThreads.of(folder, RunRecipes.reader());
+        int kernelThreads = kernelThreads(recipe, there);
+        String refusal =
+                FolderRecipe.refusal(folder, there, resolved(recipe, there, kernelThreads), RunRecipes.reader());
+        if (refusal != null) {
+            throw new CommandFailure(CommandFailure.USAGE, refusal);
+        }
+        // the run's recipe keeps the threads that it began with: its chapters say how many it has now
+        String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
+        requireDevice(recipe.spec().train().device());
+        int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
+        if (holdsRun(folder)) {
+            RepeatedSteps.of(folder, RunFolder.checkpoints(folder, recipe.spec().checkpoint()))
+                    .sentence()
+                    .ifPresent(command.commandLine().getErr()::println);
+        } else {
+            RecipeAdvice.of(recipe)
+                    .forEach(advice -> command.commandLine().getErr().println("warning: " + advice));
+            RecipeWarnings.print(
+                    recipe,
+                    RecipeWarnings.here(recipe, slots, 1),
+                    command.commandLine().getErr());
+        }
+        LocalNode.Options options = new LocalNode.Options(
+                folder.resolve("node"),
+                slots,
+                kernelThreads,
+                port,
+                true,
+                TrainingSettings.withNewChapter(chapter.asked()));
+        NodeLog.into(options.dir());
+        try (LocalNode node = LocalNode.start(options);
+                StatusLine status = Invocation.of(command).status()) {
+            command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
+            TrainJob job = new TrainJob(node, text, recipe.spec().train().steps(), name, folder, slots);
+            return exitCode(command, job.runUntilSignal(new ConsoleProgress(status), status::say));
+        } catch (EndSignals.EndAsked asked) {
+            command.commandLine().getErr().println("Interrupted; go on with --resume");
+            return asked.exitCode();
+        }
+    }
+
+    /** Without an option, and where the recipe says nothing new, a run goes on with the threads that it has. */
+    private int kernelThreads(Recipe recipe, RunThreads there) {
+        int asked = recipe.spec().cluster().threadsPerWorker();
+        return threads == null && there != null && asked == there.recorded() ? there.present() : asked;
+    }
+
+    /** What is compared with the run's recipe: a new chapter may have other threads. */
+    private String resolved(Recipe recipe, RunThreads there, int kernelThreads) {
+        boolean free = chapter.asked() && there != null;
+        return RunThreads.in(recipe.resolvedYaml(), free ? there.present() : kernelThreads);
+    }
+
+    /** As many workers as this machine has devices for: cores, or NVIDIA devices, of which each gets its own. */
+    private static int devices(Recipe recipe) {
+        return recipe.spec().train().device() == TrainSpec.Device.CUDA
+                ? Math.max(1, CudaDevices.here().names().size())
+                : Runtime.getRuntime().availableProcessors();
+    }
+
+    /** On a machine without the wanted device workers would be refused, and others waited for, which do not come here. */
+    private static void requireDevice(TrainSpec.Device device) {
+        if (device != TrainSpec.Device.CPU) {
+            try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
+                thread.call("look for the device", () -> {
+                    KernelLibrary.open(Placement.of(device)).close();
+                    return null;
+                });
+            }
+        }
+    }
+
+    /** Whether the last run came to its end, and was not stopped before. */
+    boolean succeeded() {
+        return succeeded;
+    }
+
+    private int exitCode(CommandSpec command, JobView end) {
+        succeeded = end.state() == JobState.SUCCEEDED;
+        if (end.state() == JobState.SUCCEEDED) {
+            command.commandLine().getErr().println("Done: step " + end.step() + ", files in " + end.dir());
+            return 0;
+        }
+        if (end.state() == JobState.STOPPED) {
+            command.commandLine().getErr().println("Stopped at step " + end.step() + "; go on with --resume");
+            return 0;
+        }
+        throw new CommandFailure(CommandFailure.FAILED, "the run failed at step " + end.step() + ": " + end.reason());
+    }
+}

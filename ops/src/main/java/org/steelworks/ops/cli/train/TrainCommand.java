@@ -1,0 +1,69 @@
+package org.steelworks.ops.cli.train;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.jobs.pipeline.PipelineStages;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel train}: a recipe on an embedded cluster of this machine. */
+@Command(
+        name = "train",
+        description = "Train by a recipe on this machine: one node, N worker processes.",
+        mixinStandardHelpOptions = true)
+public final class TrainCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(index = "0", paramLabel = "RECIPE", description = "Recipe file (YAML).")
+    private Path recipe;
+
+    @Option(names = "--dir", paramLabel = "D", description = "Folder of the run's files (default: ${DEFAULT-VALUE}).")
+    private Path dir = Path.of("run");
+
+    @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key of the recipe; may be repeated.")
+    private List<String> sets = new ArrayList<>();
+
+    @Option(names = "--resume", description = "Go on with the run that is in the folder.")
+    private boolean resume;
+
+    @Mixin
+    private LocalTraining training;
+
+    @Override
+    public Integer call() throws Exception {
+        Path folder = dir.toAbsolutePath().normalize();
+        Recipe read = RecipeOptions.read(spec, recipe, sets, folder);
+        if (read.spec().kind() == RunKind.PIPELINE) {
+            PipelineStages stages = new PipelineStages(RecipeOptions.resuming(read, folder), folder);
+            requireNew(stages.folder(0));
+            HubRecipes.download(spec, read);
+            return new LocalPipeline(spec, training, stages).run(recipe.toString());
+        }
+        List<String> overrides = new ArrayList<>(sets);
+        overrides.addAll(training.overrides());
+        Recipe ours = RecipeOptions.training(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
+        requireNew(folder);
+        HubRecipes.download(spec, ours);
+        return training.run(spec, RecipeOptions.resuming(ours, folder), recipe.toString(), folder);
+    }
+
+    private void requireNew(Path folder) {
+        if (LocalTraining.holdsRun(folder) && !resume) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    folder + " holds a run already: add --resume to go on with it, or name another folder with --dir");
+        }
+    }
+}

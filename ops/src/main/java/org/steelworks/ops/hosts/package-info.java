@@ -1,2 +1,0 @@
-/** Machines of a cluster as its operators reach them: over ssh, by a file that lists them. */
-package org.steelworks.ops.hosts;

@@ -1,0 +1,275 @@
+package org.steelworks.ops.jobs.copy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.stream.javadsl.FileIO;
+import org.apache.pekko.stream.javadsl.StreamRefs;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Content;
+import org.steelworks.ops.jobs.copy.CopyProtocol.ListFiles;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Listed;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Place;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Read;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Store;
+import org.steelworks.ops.jobs.copy.CopyProtocol.Stored;
+import org.steelworks.ops.jobs.copy.CopyProtocol.ToHost;
+
+/**
+ * What the workers of this node have of runs that another machine coordinates: the files that a generation starts from, copied
+ * once for all workers, and the parts of checkpoints that they write, which go where the run's are. Any thread.
+ */
+public final class RunCopies {
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
+    /** Time without a byte after which a transfer has failed. A disk that flushes its cache may block writers for minutes. */
+    private static final Duration STALL = Duration.ofMinutes(10);
+    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link StallLimit} ended. */
+    private static final Duration LONGEST_ASK = Duration.ofDays(30);
+
+    private final ActorSystem<?> system;
+    private final Path dir;
+    private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
+    private final AtomicLong fetched = new AtomicLong();
+    /** Workers of this node that serve a run; with the last one its copies go. */
+    private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
+
+    /**
+     * @param dir folder that is for copies alone
+     * @param inUse whether workers of the node's previous actor system still use its contents; otherwise they are deleted
+     */
+    public RunCopies(ActorSystem<?> system, Path dir, boolean inUse) throws IOException {
+        this.system = system;
+        this.dir = dir;
+        if (!inUse) {
+            delete(dir);
+        }
+    }
+
+    /** What a worker of this node is told of the run: folders of its own. */
+    public RunSetup local(RunSetup setup) {
+        return new RunSetup(
+                setup.run(),
+                setup.model(),
+                setup.train(),
+                setup.sequenceLength(),
+                setup.init().isEmpty() ? "" : init(setup.run()).toString(),
+                checkpoints(setup.run()).toString(),
+                setup.checkpointEvery(),
+                setup.validationBatches(),
+                setup.objective());
+    }
+
+    /** A worker serves the run. */
+    public synchronized void enters(RunId run, WorkerId worker) {
+        users.computeIfAbsent(run, key -> new HashSet<>()).add(worker);
+    }
+
+    /** A worker serves the run no longer. */
+    public synchronized void leaves(RunId run, WorkerId worker) {
+        Set<WorkerId> left = users.getOrDefault(run, new HashSet<>());
+        if (left.remove(worker) && left.isEmpty()) {
+            users.remove(run);
+            try {
+                delete(dir.resolve(run.value()));
+            } catch (IOException e) {
+                system.log().warn("the copies of run {} cannot be deleted: {}", run, e.toString());
+            }
+        }
+    }
+
+    /** Whether all files are here that a generation may start from. */
+    public boolean has(RunSetup setup, Base base) {
+        return hasBase(setup, base) && (!needsStart(setup) || hasBase(setup, Base.initial()));
+    }
+
+    /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
+    private static boolean needsStart(RunSetup setup) {
+        return setup.objective() != null
+                && (setup.objective().needsStart() || setup.objective().grpo() != null);
+    }
+
+    private boolean hasBase(RunSetup setup, Base base) {
+        return switch (base.source()) {
+            case MEMBERS -> true;
+            case CHECKPOINT -> Files.isDirectory(checkpoints(setup.run()).resolve(base.checkpoint()));
+            case INITIAL -> setup.init().isEmpty() || Files.isDirectory(init(setup.run()));
+        };
+    }
+
+    /** Copies what is missing, one folder at a time; whoever asks while that goes on waits for the same copy. */
+    public CompletionStage<Done> fetch(RunSetup setup, Base base) {
+        CompletionStage<Done> own =
+                hasBase(setup, base) ? CompletableFuture.completedFuture(Done.getInstance()) : fetchBase(setup, base);
+        return needsStart(setup) && base.source() != Base.Source.INITIAL && !hasBase(setup, Base.initial())
+                ? own.thenCombine(fetchBase(setup, Base.initial()), (one, other) -> one)
+                : own;
+    }
+
+    private CompletionStage<Done> fetchBase(RunSetup setup, Base base) {
+        boolean initial = base.source() == Base.Source.INITIAL;
+        Path to = initial ? init(setup.run()) : checkpoints(setup.run()).resolve(base.checkpoint());
+        return underWay.computeIfAbsent(to, folder -> fetch(
+                        setup.run(), initial ? Place.INIT : Place.CHECKPOINTS, initial ? "" : base.checkpoint(), folder)
+                .whenComplete((done, failure) -> forget(folder)));
+    }
+
+    /** Later, so that a copy that ends at once does not end within its own beginning. */
+    private void forget(Path folder) {
+        system.executionContext().execute(() -> underWay.remove(folder));
+    }
+
+    private CompletionStage<Done> fetch(RunId run, Place place, String folder, Path to) {
+        Path unfinished = to.resolveSibling(to.getFileName() + ".tmp");
+        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(place, folder, reply))
+                .thenCompose(listed -> {
+                    require(listed.failure());
+                    make(unfinished);
+                    return files(host, place, folder, listed.files().iterator(), unfinished);
+                })
+                .thenApply(done -> {
+                    move(unfinished, to);
+                    return done;
+                }));
+    }
+
+    private CompletionStage<Done> files(
+            ActorRef<ToHost> host, Place place, String folder, Iterator<String> names, Path to) {
+        if (!names.hasNext()) {
+            return CompletableFuture.completedFuture(Done.getInstance());
+        }
+        String name = names.next();
+        return this.<Content>ask(host, reply -> new Read(place, folder.isEmpty() ? name : folder + "/" + name, reply))
+                .thenCompose(content -> {
+                    require(content.failure());
+                    return content.content()
+                            .getSource()
+                            .idleTimeout(STALL)
+                            .map(this::counted)
+                            .runWith(FileIO.toPath(to.resolve(name)), system)
+                            .thenAccept(written -> {
+                                if (written.count() != content.bytes()) {
+                                    throw failure(name + ": " + written.count() + " of " + content.bytes()
+                                            + " bytes arrived");
+                                }
+                            });
+                })
+                .thenCompose(written -> files(host, place, folder, names, to));
+    }
+
+    private ByteString counted(ByteString piece) {
+        fetched.incrementAndGet();
+        return piece;
+    }
+
+    /** Pieces of files that this node has fetched so far. */
+    public long fetched() {
+        return fetched.get();
+    }
+
+    /** Brings a worker's part of a checkpoint to the others; it stays here where that fails. */
+    public CompletionStage<Done> send(WorkerProtocol.Saved saved) {
+        String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
+        Path file = checkpoints(saved.run()).resolve(name);
+        return host(saved.run())
+                .thenCompose(host -> StallLimit.upload(
+                        FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES),
+                        STALL,
+                        bytes -> AskPattern.<ToHost, Stored>ask(
+                                host,
+                                reply -> new Store(
+                                        name, saved.fileBytes(), bytes.runWith(StreamRefs.sourceRef(), system), reply),
+                                LONGEST_ASK,
+                                system.scheduler())))
+                .thenApply(stored -> {
+                    require(stored.failure());
+                    try {
+                        Files.deleteIfExists(file);
+                    } catch (IOException e) {
+                        system.log().warn("{} cannot be deleted: {}", file, e.toString());
+                    }
+                    return Done.getInstance();
+                });
+    }
+
+    private CompletionStage<ActorRef<ToHost>> host(RunId run) {
+        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
+                        system.receptionist(),
+                        reply -> Receptionist.find(CopyProtocol.key(run), reply),
+                        ANSWER_WITHIN,
+                        system.scheduler())
+                .thenApply(listing -> listing.getServiceInstances(CopyProtocol.key(run)).stream()
+                        .findAny()
+                        .orElseThrow(() -> failure("no node has the files of run " + run + " now")));
+    }
+
+    private <T> CompletionStage<T> ask(ActorRef<ToHost> host, Function<ActorRef<T>, ToHost> message) {
+        return AskPattern.ask(host, message::apply, ANSWER_WITHIN, system.scheduler());
+    }
+
+    private Path checkpoints(RunId run) {
+        return dir.resolve(run.value()).resolve("checkpoints");
+    }
+
+    private Path init(RunId run) {
+        return dir.resolve(run.value()).resolve("init");
+    }
+
+    private static void require(String failure) {
+        if (!failure.isEmpty()) {
+            throw failure(failure);
+        }
+    }
+
+    private static CompletionException failure(String why) {
+        return new CompletionException(new IOException(why));
+    }
+
+    private static void make(Path folder) {
+        try {
+            delete(folder);
+            Files.createDirectories(folder);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private static void move(Path from, Path to) {
+        try {
+            delete(to);
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private static void delete(Path folder) throws IOException {
+        if (Files.exists(folder)) {
+            new DirectoryStore(folder.getParent()).delete(folder.getFileName().toString());
+        }
+    }
+}

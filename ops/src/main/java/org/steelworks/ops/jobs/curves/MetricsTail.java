@@ -1,0 +1,87 @@
+package org.steelworks.ops.jobs.curves;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.function.Consumer;
+
+/** Reads {@code metrics.jsonl} as it grows: whole lines only, each once. One thread at a time. */
+final class MetricsTail {
+    private static final int READ_BYTES = 256 << 10;
+
+    /** Takes a line without its end; the bytes are only its own during the call. */
+    @FunctionalInterface
+    interface Lines {
+        /** @throws IOException where it is no metrics */
+        void take(byte[] bytes, int from, int length) throws IOException;
+    }
+
+    private final Path path;
+    private long position;
+    private long unreadable;
+
+    MetricsTail(Path path) {
+        this.path = path;
+    }
+
+    /**
+     * Gives what was appended since the last time. A file that is not there yet has no steps.
+     *
+     * @param restart called first where the file became shorter and is read from its start again
+     * @throws IOException when it cannot be read
+     */
+    void read(Runnable restart, Consumer<StepMetrics> steps) throws IOException {
+        readLines(restart, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
+    }
+
+    /** The same, for a reader that need not parse every line. */
+    void readLines(Runnable restart, Lines lines) throws IOException {
+        if (!Files.isRegularFile(path)) {
+            return;
+        }
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            if (channel.size() < position) {
+                position = 0;
+                restart.run();
+            }
+            read(channel, lines);
+        }
+    }
+
+    private void read(FileChannel channel, Lines lines) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+        while (channel.read(buffer, position + buffer.position()) > 0) {
+            byte[] bytes = buffer.array();
+            int read = buffer.position();
+            int from = 0;
+            for (int i = 0; i < read; i++) {
+                if (bytes[i] == '\n') {
+                    give(bytes, from, i - from, lines);
+                    from = i + 1;
+                }
+            }
+            position += from;
+            buffer.flip().position(from);
+            buffer.compact();
+            if (!buffer.hasRemaining()) {
+                buffer = ByteBuffer.allocate(2 * buffer.capacity()).put(buffer.flip());
+            }
+        }
+    }
+
+    private void give(byte[] bytes, int from, int length, Lines lines) {
+        try {
+            lines.take(bytes, from, length);
+        } catch (IOException e) {
+            unreadable++;
+        }
+    }
+
+    /** Whole lines that were no metrics. */
+    long unreadable() {
+        return unreadable;
+    }
+}

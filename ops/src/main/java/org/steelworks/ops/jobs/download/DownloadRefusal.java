@@ -1,0 +1,22 @@
+package org.steelworks.ops.jobs.download;
+
+import org.steelworks.ops.jobs.download.DownloadProtocol.Cause;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Refused;
+
+/** A job's files cannot be downloaded. */
+final class DownloadRefusal extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final Cause kind;
+    private final String hint;
+
+    DownloadRefusal(Cause kind, String reason, String hint) {
+        super(reason);
+        this.kind = kind;
+        this.hint = hint;
+    }
+
+    Refused answer() {
+        return new Refused(kind, getMessage(), hint);
+    }
+}

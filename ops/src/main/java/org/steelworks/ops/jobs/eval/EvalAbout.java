@@ -1,0 +1,46 @@
+package org.steelworks.ops.jobs.eval;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.generation.Fingerprint;
+
+/**
+ * What a process says of an evaluation once model and data are loaded. All of one job must say the same, or their answers
+ * would not be those of one machine.
+ *
+ * @param identity digest of model and settings
+ * @param device what results depend on besides, by name
+ * @param samples of each task or subject, in the order of the results
+ */
+record EvalAbout(String identity, Map<String, String> device, Map<String, Long> samples) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    EvalAbout {
+        samples = new LinkedHashMap<>(samples);
+    }
+
+    /** Why answers of the other do not belong to this, a sentence; empty where they do. */
+    Optional<String> difference(EvalAbout other) {
+        if (!identity.equals(other.identity) || !samples.equals(other.samples)) {
+            return Optional.of(
+                    "model, tokenizer or data there are not those that the evaluation began with: put them back,"
+                            + " or submit the recipe again");
+        }
+        return new Fingerprint(device).difference(new Fingerprint(other.device));
+    }
+
+    String write() {
+        try {
+            return JSON.writeValueAsString(this);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("texts and numbers always have a JSON form", e);
+        }
+    }
+
+    static EvalAbout read(String json) throws JsonProcessingException {
+        return JSON.readValue(json, EvalAbout.class);
+    }
+}

@@ -1,0 +1,143 @@
+package org.steelworks.ops.jobs.eval;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.eval.journal.SampleJournal;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+
+/**
+ * Files of an evaluation's job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} with the checkpoint that was the newest
+ * at the start, {@code evaluation.json} with {@link EvalAbout}, {@code results}.
+ */
+final class EvalFolder {
+    private static final String PINNED = "evaluation.yaml";
+    private static final String ABOUT = "evaluation.json";
+
+    private final Path dir;
+    private final Recipe recipe;
+    private final HeldCheckpoint held;
+
+    private EvalFolder(Path dir, Recipe recipe, HeldCheckpoint held) {
+        this.dir = dir;
+        this.recipe = recipe;
+        this.held = held;
+    }
+
+    /** Opens the folder; the first time, the newest checkpoint of a run becomes the one that is scored. */
+    static EvalFolder open(RunRequest request) throws IOException {
+        Optional<EvalFolder> begun = begun(request);
+        return begun.isPresent()
+                ? begun.get()
+                : open(
+                        request,
+                        model(Path.of(request.recipe().spec().evaluation().model())));
+    }
+
+    /** What was begun before; empty where nothing was. */
+    static Optional<EvalFolder> begun(RunRequest request) throws IOException {
+        Path pinned = request.dir().resolve(PINNED);
+        if (!Files.exists(pinned)) {
+            return Optional.empty();
+        }
+        Recipe recipe = read(Files.readString(pinned), request.dir(), Overrides.none());
+        HeldCheckpoint held =
+                HeldCheckpoint.of(Path.of(recipe.spec().evaluation().model()), request.job());
+        held.hold();
+        return Optional.of(new EvalFolder(request.dir(), recipe, held));
+    }
+
+    /** Opens the folder to score this model. */
+    static EvalFolder open(RunRequest request, Path model) throws IOException {
+        Path dir = request.dir();
+        HeldCheckpoint.of(model, request.job()).hold();
+        write(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
+        write(dir.resolve(PINNED), with(request.recipe(), dir, model));
+        return begun(request).orElseThrow();
+    }
+
+    private static String with(Recipe recipe, Path dir, Path model) {
+        String override = "eval.model=" + TextNode.valueOf(model.toString());
+        return read(recipe.resolvedYaml(), dir, new Overrides(List.of(override), Map.of()))
+                .resolvedYaml();
+    }
+
+    private static Recipe read(String text, Path dir, Overrides overrides) {
+        return RunRecipes.reader().read(text, PINNED, dir, overrides);
+    }
+
+    private static Path model(Path model) throws IOException {
+        return !Files.isDirectory(model) || Files.isRegularFile(model.resolve("config.json"))
+                ? model
+                : Path.of(CheckpointLocation.find(model).checkpoint().name());
+    }
+
+    /** Resolved text with the very model that is scored, where that is now. */
+    String recipe() {
+        Path place = held.place();
+        return place.toString().equals(model()) ? recipe.resolvedYaml() : with(recipe, dir, place);
+    }
+
+    /** The run need not keep the model any more. */
+    void release() throws IOException {
+        held.release();
+    }
+
+    /** Another model is scored next. */
+    void forget() throws IOException {
+        Files.deleteIfExists(dir.resolve(ABOUT));
+        Files.deleteIfExists(dir.resolve(PINNED));
+    }
+
+    /** When the job began, milliseconds since 1970. */
+    long beganMs() throws IOException {
+        return Files.getLastModifiedTime(dir.resolve(PINNED)).toMillis();
+    }
+
+    String model() {
+        return recipe.spec().evaluation().model();
+    }
+
+    Path results() {
+        return dir.resolve(EvalScores.FOLDER);
+    }
+
+    /** What the first process said; empty before there was one. */
+    Optional<EvalAbout> about() {
+        Path file = dir.resolve(ABOUT);
+        try {
+            return Files.exists(file) ? Optional.of(EvalAbout.read(Files.readString(file))) : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    void keep(EvalAbout about) throws IOException {
+        write(dir.resolve(ABOUT), about.write());
+    }
+
+    /** Whether the results are there: their journal goes after them. */
+    boolean isPublished(EvalAbout about) throws IOException {
+        Optional<Path> newest = EvalScores.file(dir);
+        return newest.isPresent()
+                && Files.getLastModifiedTime(newest.get()).toMillis() >= beganMs()
+                && !Files.exists(results().resolve(SampleJournal.FOLDER).resolve(about.identity() + ".jsonl"));
+    }
+
+    /** Writes a file whole or not at all. */
+    static void write(Path file, String text) throws IOException {
+        Path part = file.resolveSibling(file.getFileName() + ".part");
+        Files.writeString(part, text);
+        Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+}

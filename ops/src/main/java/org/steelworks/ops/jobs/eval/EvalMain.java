@@ -1,0 +1,168 @@
+package org.steelworks.ops.jobs.eval;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.BufferedReader;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.run.EvalRun;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.OpenEvaluation;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.Style;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.scores.RunScores;
+
+/**
+ * A process that loads a model and answers samples, or writes the results of those that are answered, or verifies steps of a run.
+ * It reads lines of JSON
+ * from standard input, first {@link Begin}, and ends with it; {@link EvalProcess} has the other side.
+ */
+public final class EvalMain {
+    /** Lines of standard output begin with one of these. */
+    static final String ABOUT = "about ";
+
+    static final String SAMPLE = "sample ";
+    static final String FAILURE = "failure ";
+    static final String PUBLISHED = "published ";
+
+    private static final Logger LOG = LoggerFactory.getLogger(EvalMain.class);
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * The first line.
+     *
+     * @param recipe resolved text
+     * @param out folder of results, with the journal
+     * @param publish when the evaluation began, to write its results; 0 to answer what further lines ask for
+     */
+    record Begin(String recipe, String out, long publish) {
+        RunSpec run() {
+            return RunRecipes.reader()
+                    .read(recipe, "recipe", Path.of(out), Overrides.none())
+                    .spec();
+        }
+    }
+
+    /** Each further line. */
+    record Ask(String task, long from, long to) {}
+
+    private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
+    private final PrintStream answers;
+
+    private EvalMain(PrintStream answers) {
+        this.answers = answers;
+    }
+
+    /** Runs until standard input ends, or the results are written. */
+    public static void main(String[] arguments) {
+        PrintStream answers = new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
+        // whatever libraries have to say is no answer
+        System.setOut(System.err);
+        System.exit(new EvalMain(answers).run());
+    }
+
+    private int run() {
+        Thread reader = new Thread(this::listen, "steel-orders");
+        reader.setDaemon(true);
+        reader.start();
+        try {
+            Begin begin = JSON.readValue(lines.take(), Begin.class);
+            RunSpec run = begin.run();
+            if (run.kind() == RunKind.VERIFY) {
+                VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::say);
+            } else if (begin.publish() != 0) {
+                EvalSpec spec = spec(run, Path.of(begin.out()));
+                ScoreReport report = EvalRun.finish(spec, begin.publish());
+                RunScores.add(spec, report, Clock.systemUTC()).ifPresent(LOG::warn);
+                say(PUBLISHED + report.results());
+            } else {
+                EvalRun.open(spec(run, Path.of(begin.out())), this::answer);
+            }
+            return 0;
+        } catch (IOException | RuntimeException e) {
+            LOG.error("this evaluation process ends", e);
+            say(FAILURE + (e.getMessage() == null ? e.toString() : e.getMessage()).replaceAll("\\s*\n\\s*", " | "));
+            return 1;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return 1;
+        }
+    }
+
+    private void listen() {
+        try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                lines.add(line);
+            }
+        } catch (IOException e) {
+            LOG.warn("standard input failed, which is taken for its end", e);
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private void answer(OpenEvaluation evaluation) throws IOException {
+        say(ABOUT + new EvalAbout(evaluation.identity(), evaluation.deviceFacts(), evaluation.samples()).write());
+        try {
+            while (true) {
+                Ask ask = JSON.readValue(lines.take(), Ask.class);
+                for (long sample = ask.from(); sample < ask.to(); sample++) {
+                    ObjectNode line = evaluation.compute(ask.task(), sample);
+                    say(SAMPLE + sample + " " + line);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void say(String line) {
+        answers.print(line + "\n");
+        answers.flush();
+    }
+
+    /** What a recipe of kind {@code eval} wants, with the results in {@code out}. */
+    public static EvalSpec spec(RunSpec run, Path out) {
+        EvaluationSpec wanted = run.evaluation();
+        return new EvalSpec(
+                Path.of(wanted.model()),
+                wanted.tokenizer() == null ? null : Path.of(wanted.tokenizer()),
+                wanted.tasks().stream().map(EvalTask::of).toList(),
+                Path.of(wanted.data()),
+                out,
+                wanted.limit() == 0 ? EvalSpec.ALL : wanted.limit(),
+                wanted.fewShot(),
+                null,
+                ModelDevice.cpu(run.cluster().threadsPerWorker()),
+                new PromptOptions(
+                        wanted.chat(),
+                        wanted.letters(),
+                        wanted.reasoned(),
+                        wanted.partial(),
+                        Style.of(wanted.style()),
+                        wanted.split().equals(EvaluationSpec.USUAL) ? "" : wanted.split()));
+    }
+
+    /** A line for this process. */
+    static String line(Object message) {
+        return JSON.<JsonNode>valueToTree(message).toString();
+    }
+}

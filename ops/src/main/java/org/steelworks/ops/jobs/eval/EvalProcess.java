@@ -1,0 +1,81 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import org.steelworks.ops.jobs.machine.NodeTokens;
+import org.steelworks.ops.jobs.machine.WorkerJvm;
+
+/** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
+final class EvalProcess {
+    /** All prompts of an exam, besides the tensors, which live outside. */
+    private static final int HEAP_MB = 1024;
+
+    private final Process process;
+    private final OutputStream orders;
+
+    private EvalProcess(Process process) {
+        this.process = process;
+        this.orders = process.getOutputStream();
+    }
+
+    /**
+     * Starts one.
+     *
+     * @param confined whether it starts without the node's tokens, which a verification's reward command would inherit
+     * @param log where its complaints go
+     * @param heard gets each line that it says, then how it ended, on a thread of its own
+     */
+    static EvalProcess start(
+            EvalMain.Begin begin, boolean confined, Path log, Consumer<String> heard, Consumer<String> ended)
+            throws IOException {
+        List<String> command = WorkerJvm.command(
+                HEAP_MB, WorkerJvm.machineMb(), List.of("-Dsteel.log.level=WARN"), EvalMain.class.getName());
+        Files.createDirectories(log.getParent());
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(WorkerJvm.environment(begin.run().cluster().threadsPerWorker()));
+        if (confined) {
+            NodeTokens.removeFrom(builder.environment());
+        }
+        builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        EvalProcess started = new EvalProcess(builder.start());
+        Thread listener = new Thread(() -> started.listen(log, heard, ended), "steel-evaluation");
+        listener.setDaemon(true);
+        listener.start();
+        started.say(EvalMain.line(begin));
+        return started;
+    }
+
+    private void listen(Path log, Consumer<String> heard, Consumer<String> ended) {
+        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                heard.accept(line);
+            }
+            ended.accept("its process ended with code " + process.waitFor() + ", see " + log);
+        } catch (IOException e) {
+            process.destroyForcibly();
+            ended.accept("its process cannot be heard: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Sends a line; one that has ended does not hear it, which is told otherwise. */
+    void say(String line) {
+        try {
+            orders.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            orders.flush();
+        } catch (IOException e) {
+            process.destroyForcibly();
+        }
+    }
+
+    void kill() {
+        process.destroyForcibly();
+    }
+}

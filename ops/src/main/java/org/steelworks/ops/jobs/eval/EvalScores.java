@@ -1,0 +1,72 @@
+package org.steelworks.ops.jobs.eval;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.eval.result.ResultFiles;
+
+/** Scores of an evaluation's job, as its newest file of results has them. */
+public final class EvalScores {
+    /** Folder of results in a job's folder. */
+    static final String FOLDER = "results";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String FILTER = ",none";
+
+    private EvalScores() {}
+
+    /**
+     * Scores by task and metric; empty before there are any.
+     *
+     * @param job the job's folder
+     */
+    public static Map<String, Map<String, Double>> read(Path job) throws IOException {
+        Map<String, Map<String, Double>> scores = new LinkedHashMap<>();
+        Optional<Path> file = file(job);
+        if (file.isPresent()) {
+            JSON.readTree(file.get().toFile())
+                    .path("results")
+                    .fields()
+                    .forEachRemaining(task -> scores.put(task.getKey(), metrics(task.getValue())));
+        }
+        return scores;
+    }
+
+    /** The newest results of a job's folder, with their samples; empty before there are any. */
+    public static Optional<ResultFiles> files(Path job) throws IOException {
+        return file(job).map(ResultFiles::new);
+    }
+
+    private static Map<String, Double> metrics(JsonNode task) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        task.fields().forEachRemaining(field -> {
+            if (field.getKey().endsWith(FILTER)
+                    && !field.getKey().contains("_stderr")
+                    && field.getValue().isNumber()) {
+                metrics.put(
+                        field.getKey().substring(0, field.getKey().length() - FILTER.length()),
+                        field.getValue().doubleValue());
+            }
+        });
+        return metrics;
+    }
+
+    /** The newest file of results. */
+    static Optional<Path> file(Path job) throws IOException {
+        Path folder = job.resolve(FOLDER);
+        if (!Files.isDirectory(folder)) {
+            return Optional.empty();
+        }
+        try (Stream<Path> files = Files.walk(folder, 2)) {
+            return files.filter(file -> file.getFileName().toString().matches("results_.*\\.json"))
+                    .max(Comparator.comparing(file -> file.getFileName().toString()));
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Optional;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.ops.jobs.scores.CheckpointSeries;
+import org.steelworks.ops.jobs.scores.NextCheckpoint;
+
+/** What a job scores, one after another: a single model, or a run's checkpoints as they appear. Blocks on the disk. */
+final class EvalTurns {
+    private final RunRequest request;
+    /** Null for a single model. */
+    private final CheckpointSeries series;
+
+    private EvalFolder folder;
+    private long step;
+    private boolean done;
+
+    private EvalTurns(RunRequest request, CheckpointSeries series) {
+        this.request = request;
+        this.series = series;
+    }
+
+    static EvalTurns of(RunRequest request, Clock clock) throws IOException {
+        boolean all = request.recipe().spec().evaluation().checkpoints().equals(EvaluationSpec.ALL);
+        return new EvalTurns(
+                request,
+                all ? CheckpointSeries.of(EvalMain.spec(request.recipe().spec(), request.dir()), clock) : null);
+    }
+
+    /** Whether there may be several. */
+    boolean many() {
+        return series != null;
+    }
+
+    /** Chooses the next, whose files {@link #folder} then has. What was begun before comes first. */
+    NextCheckpoint next() throws IOException {
+        if (series == null) {
+            folder = EvalFolder.open(request);
+            return done ? new NextCheckpoint.End("") : new NextCheckpoint.Take(0);
+        }
+        Optional<EvalFolder> begun = EvalFolder.begun(request);
+        if (begun.isPresent()) {
+            folder = begun.get();
+            step = Long.parseLong(
+                    Path.of(folder.model()).getFileName().toString().replace("step-", ""));
+            return new NextCheckpoint.Take(step);
+        }
+        NextCheckpoint next = series.next();
+        if (next instanceof NextCheckpoint.Take take) {
+            step = take.step();
+            folder = EvalFolder.open(request, series.of(step).model());
+        }
+        return next;
+    }
+
+    EvalFolder folder() {
+        return folder;
+    }
+
+    /** What is scored now, for people. */
+    String name() {
+        return series == null ? folder.model() : "step " + step;
+    }
+
+    /** The results are there, or will never be. */
+    void done() throws IOException {
+        done = true;
+        folder.release();
+        if (series != null) {
+            folder.forget();
+            series.done(step);
+        }
+    }
+
+    /** Why the next checkpoint has its turn though this one has no score, a sentence; empty where that would not help. */
+    Optional<String> passedOver() throws IOException {
+        return series == null ? Optional.empty() : series.passedOver(step);
+    }
+}

@@ -1,0 +1,127 @@
+package org.steelworks.ops.jobs.eval;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.VerificationSpec;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.replay.LedgerReplay;
+import org.steelworks.ops.jobs.replay.ReplayPlan;
+
+/**
+ * Files of a verification's job: {@code recipe.resolved.yaml}, {@code verification.yaml} with the last step as it was at the
+ * start, {@code verification.json} with the verdicts. The run's checkpoints are held meanwhile.
+ */
+public final class VerifyFolder {
+    private static final String PINNED = "verification.yaml";
+    private static final String VERDICTS = "verification.json";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** @param identity of what was verified, see {@link LedgerReplay#identity} */
+    private record Verdicts(String identity, List<VerifiedPart> parts) {}
+
+    private final Path dir;
+    private final Recipe recipe;
+    private final String identity;
+    private final HeldCheckpoints held;
+
+    private VerifyFolder(Path dir, Recipe recipe, String identity, HeldCheckpoints held) {
+        this.dir = dir;
+        this.recipe = recipe;
+        this.identity = identity;
+        this.held = held;
+    }
+
+    /** Opens the folder; the first time, the newest step of the ledger becomes the last one where the recipe leaves that open. */
+    static VerifyFolder open(RunRequest request) throws IOException {
+        Path dir = request.dir();
+        Path pinned = dir.resolve(PINNED);
+        VerificationSpec asked = request.recipe().spec().verification();
+        Path run = Path.of(asked.run());
+        long to = Files.exists(pinned)
+                ? read(Files.readString(pinned), dir, Overrides.none())
+                        .spec()
+                        .verification()
+                        .to()
+                : LedgerReplay.last(run, asked.from(), asked.to() == 0 ? null : asked.to());
+        String identity = LedgerReplay.identity(run, asked.from(), to);
+        Path checkpoints = asked.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(asked.checkpoints());
+        HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, request.job());
+        String place = held.place() == null
+                ? "null"
+                : TextNode.valueOf(held.place().toString()).toString();
+        List<String> overrides = List.of("verify.to=" + to, "verify.checkpoints=" + place);
+        Recipe recipe = read(request.recipe().resolvedYaml(), dir, new Overrides(overrides, Map.of()));
+        EvalFolder.write(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
+        EvalFolder.write(pinned, recipe.resolvedYaml());
+        return new VerifyFolder(dir, recipe, identity, held);
+    }
+
+    private static Recipe read(String text, Path dir, Overrides overrides) {
+        return RunRecipes.reader().read(text, PINNED, dir, overrides);
+    }
+
+    /** Resolved text with the very steps and checkpoints. */
+    String recipe() {
+        return recipe.resolvedYaml();
+    }
+
+    VerificationSpec spec() {
+        return recipe.spec().verification();
+    }
+
+    /** What all who verify must see alike. */
+    String identity() {
+        return identity;
+    }
+
+    /** The steps, cut where they can be verified apart from each other. */
+    List<ReplayPlan.Part> parts() throws IOException {
+        Path checkpoints = spec().checkpoints() == null ? null : Path.of(spec().checkpoints());
+        return LedgerReplay.parts(Path.of(spec().run()), checkpoints, spec().from(), spec().to());
+    }
+
+    /** What was verified before; nothing where the ledger has changed since. */
+    List<VerifiedPart> verified() throws IOException {
+        Verdicts known = verdicts(dir);
+        return known.identity().equals(identity) ? known.parts() : List.of();
+    }
+
+    void keep(List<VerifiedPart> parts) throws IOException {
+        EvalFolder.write(dir.resolve(VERDICTS), JSON.writeValueAsString(new Verdicts(identity, parts)));
+    }
+
+    /** The run need not keep the checkpoints any more. */
+    void release() throws IOException {
+        held.release();
+    }
+
+    /**
+     * The verdicts that a job has so far, in order.
+     *
+     * @param job the job's folder
+     */
+    public static List<VerifiedPart> read(Path job) throws IOException {
+        return verdicts(job).parts();
+    }
+
+    private static Verdicts verdicts(Path dir) throws IOException {
+        Path file = dir.resolve(VERDICTS);
+        try {
+            return Files.exists(file)
+                    ? JSON.readValue(Files.readString(file), Verdicts.class)
+                    : new Verdicts("", List.of());
+        } catch (JsonProcessingException e) {
+            throw new IOException(file + " is damaged: " + e.getOriginalMessage() + "; remove it to begin anew", e);
+        }
+    }
+}

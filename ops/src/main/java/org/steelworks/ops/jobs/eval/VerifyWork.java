@@ -1,0 +1,82 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.steelworks.core.spec.VerificationSpec;
+import org.steelworks.ops.jobs.eval.EvalMain.Ask;
+import org.steelworks.ops.jobs.replay.LedgerReplay;
+
+/** What an {@link EvalMain} does for a verification: it computes parts of a run's steps again, one after another. */
+final class VerifyWork {
+    private static final long TELL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Waits for the next part. */
+    interface Asks {
+        Ask next() throws IOException, InterruptedException;
+    }
+
+    private final VerificationSpec spec;
+    private final Consumer<String> answers;
+
+    private VerifyWork(VerificationSpec spec, Consumer<String> answers) {
+        this.spec = spec;
+        this.answers = answers;
+    }
+
+    /** Says what it sees, then answers until it is interrupted. */
+    static void answer(VerificationSpec spec, Asks asks, Consumer<String> answers)
+            throws IOException, InterruptedException {
+        VerifyWork work = new VerifyWork(spec, answers);
+        LedgerReplay.Sight sight = LedgerReplay.look(work.run(), work.checkpoints(), spec.from(), spec.to());
+        answers.accept(EvalMain.ABOUT
+                + new EvalAbout(sight.identity(), sight.fingerprint().items(), Map.of()).write());
+        while (true) {
+            work.verify(asks.next());
+        }
+    }
+
+    private Path run() {
+        return Path.of(spec.run());
+    }
+
+    private Path checkpoints() {
+        return spec.checkpoints() == null ? null : Path.of(spec.checkpoints());
+    }
+
+    /** The number of an answer is the part's first step while it is in work, and the end of the part with the verdict. */
+    private void verify(Ask part) throws IOException {
+        List<String> notes = new ArrayList<>();
+        long last = part.to() - 1;
+        List<LedgerReplay.Verdict> verdicts =
+                LedgerReplay.verify(run(), checkpoints(), part.from(), last, new LedgerReplay.Listener() {
+                    private long toldNs = System.nanoTime();
+
+                    @Override
+                    public void note(String sentence) {
+                        notes.add(sentence);
+                    }
+
+                    @Override
+                    public void computed(long done, long total) {
+                        long steps = done - total + part.to() - part.from();
+                        if (steps > 0 && System.nanoTime() - toldNs >= TELL_NS) {
+                            toldNs = System.nanoTime();
+                            answers.accept(EvalMain.SAMPLE + part.from() + " " + steps);
+                        }
+                    }
+                });
+        LedgerReplay.Verdict verdict = verdicts.isEmpty() ? null : verdicts.get(0);
+        answers.accept(EvalMain.SAMPLE + part.to() + " "
+                + EvalMain.line(new VerifiedPart(
+                        part.from(),
+                        last,
+                        verdict == null ? null : (Long) verdict.base(),
+                        verdict == null ? null : verdict.difference(),
+                        notes)));
+    }
+}

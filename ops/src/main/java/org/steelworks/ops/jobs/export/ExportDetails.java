@@ -1,0 +1,62 @@
+package org.steelworks.ops.jobs.export;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+
+/** The choices that every export makes in the same way. Blocks on the disk. */
+public final class ExportDetails {
+    /** What transformers saves of every tokenizer. */
+    public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
+    /** The same for a tokenizer in the older format. */
+    private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
+
+    private ExportDetails() {}
+
+    /** The type of exported weights for a user's word; empty for an unknown word. */
+    public static Optional<DType> dtype(String word) {
+        return switch (word) {
+            case "float32" -> Optional.of(DType.F32);
+            case "bfloat16" -> Optional.of(DType.BF16);
+            default -> Optional.empty();
+        };
+    }
+
+    /** Whether a folder has a tokenizer that transformers can load. */
+    public static boolean hasTokenizer(Path folder) {
+        return holds(folder, TOKENIZER_FILES) || holds(folder, OLDER);
+    }
+
+    private static boolean holds(Path folder, List<String> files) {
+        return files.stream().allMatch(file -> Files.isRegularFile(folder.resolve(file)));
+    }
+
+    /**
+     * The model card.
+     *
+     * @param run the folder that the model was opened from; its ledger, if it has one, names the run's chapters
+     * @param scores folders that are searched for evaluation results of these weights
+     */
+    public static ModelCard card(String title, ModelFolder model, Path run, List<Path> scores) throws IOException {
+        List<String> origin = new ArrayList<>(List.of(model.origin()));
+        if (Files.isRegularFile(run.resolve(StepLedgerFile.FILE))) {
+            try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "")) {
+                ledger.chapters().stream()
+                        .skip(1)
+                        .map(chapter -> "chapter " + chapter.number() + " of its run began behind step "
+                                + chapter.step() + ": " + chapter.differs())
+                        .forEach(origin::add);
+            }
+        }
+        return new ModelCard(title, origin, ModelScores.of(model, scores));
+    }
+}

@@ -1,0 +1,37 @@
+package org.steelworks.ops.jobs.files;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubSettings;
+
+/** Recipes whose model configurations lie on this machine, next to them or where they say. */
+public final class RunRecipes {
+    private RunRecipes() {}
+
+    /** A reader of them. It blocks on the disk, and finds hub models only in the cache. */
+    public static RecipeReader reader() {
+        return new RecipeReader(RunRecipes::modelConfig, StartingModel::defaultTemplate)
+                .withHub(Hub.cacheOnly(HubSettings.ofProcess()));
+    }
+
+    /** @param file a configuration, or the folder of a model, checkpoint or run */
+    private static ModelSpec modelConfig(Path file) {
+        try {
+            if (Files.isDirectory(file)) {
+                try (ModelFolder model = ModelFolder.open(file)) {
+                    return model.spec();
+                }
+            }
+            return ModelConfigReader.read(Files.readString(file), file.toString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(file + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package org.steelworks.ops.jobs.finetune;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.ExampleRows;
+import org.steelworks.data.finetune.example.RowsReport;
+import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.files.SettingsRule;
+import org.steelworks.ops.jobs.files.StartingModel;
+
+/**
+ * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
+ * Other kinds of run stay as they are. Blocks on the disk.
+ */
+public final class TuningRun {
+    /** Folder of the rows in that of the run. */
+    public static final String FOLDER = "examples";
+
+    private static final String FILE = "rows.json";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** What is kept of the making; paths as they were found. */
+    private record Made(String start, String tokenizer, RowsReport rows) {}
+
+    private TuningRun() {}
+
+    /**
+     * The run with its rows, which are made where the folder has none.
+     *
+     * @param dir folder of the run
+     * @throws IOException that says which example, file or model cannot be used and what to do
+     */
+    public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
+        if (!spec.kind().tunes()) {
+            return spec;
+        }
+        if (!isMade(dir)) {
+            make(spec, dir, dir.resolve(FOLDER));
+        }
+        return read(spec, dir);
+    }
+
+    /** The run as it was prepared before. */
+    public static RunSpec read(RunSpec spec, Path dir) throws IOException {
+        if (!spec.kind().tunes()) {
+            return spec;
+        }
+        Path folder = dir.resolve(FOLDER);
+        Path file = folder.resolve(FILE);
+        try {
+            return with(spec, folder, JSON.readValue(Files.readAllBytes(file), Made.class));
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    file + " cannot be read (" + e.getOriginalMessage()
+                            + "): the run's examples are gone; copy the file"
+                            + " back, or start the run in another folder",
+                    e);
+        }
+    }
+
+    /** Whether a run's folder has its rows. */
+    public static boolean isMade(Path dir) {
+        return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
+    }
+
+    /** What a prepared run is made of, as a sentence; empty for other kinds of run. */
+    public static String examples(RunSpec spec, Path dir) throws IOException {
+        if (!spec.kind().tunes()) {
+            return "";
+        }
+        Made made = JSON.readValue(Files.readAllBytes(dir.resolve(FOLDER).resolve(FILE)), Made.class);
+        return String.join("; ", made.rows().examples().lines()) + lateWarning(spec);
+    }
+
+    /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
+    private static String lateWarning(RunSpec spec) throws IOException {
+        Optional<SettingsRule.Warning> found =
+                SettingsRule.warmup(spec.train(), spec.train().steps());
+        if (found.isEmpty()
+                || ExampleCount.stepsBelow(spec, spec.train().schedule().warmupSteps())
+                        .isPresent()) {
+            return "";
+        }
+        return "; warning: " + found.get().key() + ": " + found.get().what() + ". "
+                + found.get().hint();
+    }
+
+    private static void make(RunSpec spec, Path dir, Path folder) throws IOException {
+        DirectoryStore store = new DirectoryStore(dir);
+        store.delete(FOLDER);
+        store.makeFolder(FOLDER);
+        StartingModel model = StartingModel.of(spec.model());
+        Path tokenizer = model.tokenizer();
+        if (!Files.exists(dir.resolve(RunTokenizer.FOLDER))) {
+            RunTokenizer.copy(tokenizer, dir);
+        }
+        RowsRequest request = TuningExamples.request(spec, model);
+        ExampleRows.checkTemplate(request);
+        TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
+        prompt.write(dir);
+        Path start = TuningStart.weights(model, dir, spec.objective().grpo() == null ? null : prompt);
+        RowsReport rows;
+        if (keepsReference(spec)) {
+            String named = spec.objective().dpo().reference();
+            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : Path.of(named))) {
+                rows = ExampleRows.write(request, folder, reference);
+            }
+        } else {
+            // each step asks the reference itself
+            rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
+        }
+        Made made = new Made(start.toString(), tokenizer.toString(), rows);
+        new AtomicPublish(store)
+                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
+    }
+
+    private static boolean keepsReference(RunSpec spec) {
+        return spec.objective().dpo() != null && spec.objective().dpo().keepReference();
+    }
+
+    private static RunSpec with(RunSpec spec, Path folder, Made made) {
+        DataSpec data = new DataSpec(
+                sources(folder, made.rows().train()),
+                sources(folder, made.rows().validation()),
+                spec.data().sequenceLength(),
+                spec.data().order());
+        long steps = steps(spec.train(), spec.examples(), made.rows().samples());
+        return spec.withRows(
+                here(made.start(), spec),
+                here(made.tokenizer(), spec),
+                data,
+                made.rows().sampleLength(),
+                steps);
+    }
+
+    /** The recorded folder of a hub model moves with the cache, such as to another control node. */
+    private static String here(String recorded, RunSpec spec) {
+        Optional<HubName> name = HubName.ofSnapshot(Path.of(recorded));
+        return Stream.of(spec.model().init(), spec.model().tokenizer())
+                .filter(now -> now != null && name.isPresent() && name.equals(HubName.ofSnapshot(Path.of(now))))
+                .findFirst()
+                .orElse(recorded);
+    }
+
+    private static List<ShardSource> sources(Path folder, List<RowsReport.RowSet> sets) {
+        return sets.stream()
+                .map(set -> new ShardSource(folder.resolve(set.folder()).toString(), set.weight()))
+                .toList();
+    }
+
+    /** Steps that the recipe gives, or those of its passes, the last one rounded up. */
+    static long steps(TrainSpec train, ExamplesSpec examples, long samples) {
+        return examples.epochs() == 0
+                ? train.steps()
+                : Math.max(1, (long) Math.ceil(examples.epochs() * samples / train.globalBatch()));
+    }
+}

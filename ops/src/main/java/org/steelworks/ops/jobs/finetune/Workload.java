@@ -1,0 +1,73 @@
+package org.steelworks.ops.jobs.finetune;
+
+import java.io.IOException;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.RowLengths;
+
+/**
+ * The size of a run's micro-batches, for estimates of time and memory.
+ *
+ * @param steps of the run; 0 where they are not known
+ * @param length mean positions of a row after padding to the longest row of its micro-batch
+ * @param longest positions of the longest row that the run is expected to meet
+ * @param validationLength as {@code length}, in validations
+ * @param validationBatches micro-batches of one validation; 0 without validation data
+ */
+public record Workload(long steps, int length, int longest, int validationLength, int validationBatches) {
+    /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
+    private static final double PADDING = 3.5;
+
+    /** Every row has {@code data.sequence_length} positions, as in pretraining. */
+    public static Workload full(RunSpec run) {
+        int length = run.data().sequenceLength();
+        boolean validates = !run.data().validation().isEmpty()
+                || (run.kind().tunes()
+                        && (run.examples().validationShare() > 0
+                                || !run.examples().validation().isEmpty()));
+        return new Workload(
+                run.train().steps(),
+                length,
+                length,
+                length,
+                validates ? run.train().validateBatches() : 0);
+    }
+
+    /**
+     * From a sample of the examples of an SFT or DPO run. Other runs, and those whose examples cannot be read, get {@link #full}.
+     * Blocks on the disk.
+     */
+    public static Workload of(RunSpec run) {
+        if (!run.kind().tunes() || run.objective().grpo() != null) {
+            return full(run);
+        }
+        try {
+            RowLengths.Sides rows = RowLengths.sample(TuningExamples.request(run));
+            return rows.train().isEmpty() ? full(run) : of(run, rows.train(), rows.validation());
+        } catch (IOException e) {
+            // the files may be on another machine; the run itself reports what is wrong with them
+            return full(run);
+        }
+    }
+
+    private static Workload of(RunSpec run, RowLengths rows, RowLengths validation) {
+        TrainSpec train = run.train();
+        long steps = rows.count().isPresent() && run.data().train().isEmpty()
+                ? TuningRun.steps(train, run.examples(), rows.count().getAsLong())
+                : train.steps();
+        double draws = (double) steps * train.globalBatch();
+        boolean meetsAll = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
+        long validationRows = validation.count().orElse(Integer.MAX_VALUE);
+        return new Workload(
+                steps,
+                padded(run, rows.longestOf(train.microBatch())),
+                padded(run, rows.longestOf(meetsAll ? Double.POSITIVE_INFINITY : draws)),
+                padded(run, validation.longestOf(train.microBatch())),
+                (int) Math.min(
+                        train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()));
+    }
+
+    private static int padded(RunSpec run, double length) {
+        return (int) Math.min(run.data().sequenceLength(), Math.round(length + PADDING));
+    }
+}

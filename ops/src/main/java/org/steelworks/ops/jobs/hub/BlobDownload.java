@@ -1,0 +1,173 @@
+package org.steelworks.ops.jobs.hub;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.ops.jobs.hub.HubHttp.Response;
+import org.steelworks.ops.jobs.hub.HubHttp.Transient;
+
+/**
+ * Downloads one file into its blob. The bytes go to {@code BLOB.incomplete}, which a later attempt continues. The blob gets
+ * its name only after size and checksum are verified. Not thread-safe.
+ */
+final class BlobDownload {
+    private static final int BUFFER_BYTES = 256 << 10;
+    private static final Duration LOCK_POLL = Duration.ofMillis(100);
+    /** In stall times: longer than all attempts of a process that is alive, and than its check of the checksum. */
+    private static final int LOCK_PATIENCE = 20;
+
+    private final HubSettings settings;
+    private final RemoteCommit commit;
+    private final CachedRepository cache;
+    private final RemoteFile file;
+    private final HubProgress progress;
+    private final LongConsumer written;
+    private final Path partial;
+
+    /** @param written hears how many of the file's bytes are on the disk */
+    BlobDownload(
+            HubSettings settings,
+            RemoteCommit commit,
+            CachedRepository cache,
+            RemoteFile file,
+            HubProgress progress,
+            LongConsumer written) {
+        this.settings = settings;
+        this.commit = commit;
+        this.cache = cache;
+        this.file = file;
+        this.progress = progress;
+        this.written = written;
+        this.partial = cache.partial(file);
+    }
+
+    /** @throws IOException a {@link HubException} for a failure of the hub, any other for one of the disk */
+    void run() throws IOException {
+        BlobLock lock = lock();
+        try (lock) {
+            if (cache.hasBlob(file)) {
+                return;
+            }
+            Files.createDirectories(partial.getParent());
+            // the bytes of an earlier attempt may be what is wrong, so a mismatch gets one fresh attempt
+            for (int attempt = 0; attempt < 2; attempt++) {
+                transfer();
+                if (verified()) {
+                    Files.move(partial, cache.blob(file), StandardCopyOption.ATOMIC_MOVE);
+                    return;
+                }
+                Files.delete(partial);
+            }
+        }
+        throw new HubException(
+                HubException.Kind.FAILED,
+                file.name() + " arrived twice with another size or checksum than the hub states, and was discarded",
+                "check the proxy, or set HF_ENDPOINT to another hub");
+    }
+
+    private BlobLock lock() throws IOException {
+        long seen = -1;
+        long seenNs = 0;
+        while (true) {
+            Optional<BlobLock> lock = BlobLock.tryTake(cache.lock(file));
+            if (lock.isPresent()) {
+                return lock.get();
+            }
+            if (seen < 0) {
+                progress.note("Waiting for another process that downloads " + file.name());
+            }
+            long size = partial.toFile().length();
+            if (size != seen) {
+                seen = size;
+                seenNs = System.nanoTime();
+                written.accept(size);
+            } else if (System.nanoTime() - seenNs > settings.stall().toNanos() * LOCK_PATIENCE) {
+                throw new HubException(
+                        HubException.Kind.FAILED,
+                        "another process holds " + cache.lock(file) + " and makes no progress with " + file.name(),
+                        "end that process and run the command again");
+            }
+            Retries.pause(LOCK_POLL);
+        }
+    }
+
+    private void transfer() throws IOException {
+        try (FileChannel out = FileChannel.open(partial, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            Retries retries = new Retries(settings, progress);
+            long furthest = out.size();
+            while (out.size() < file.size()) {
+                try {
+                    receive(out);
+                } catch (Transient e) {
+                    if (out.size() > furthest) {
+                        furthest = out.size();
+                        retries.progressed();
+                    }
+                    retries.after(e);
+                }
+            }
+            out.force(true);
+        }
+    }
+
+    /** Reads one response into the file. */
+    private void receive(FileChannel out) throws IOException, Transient {
+        long at = out.size();
+        try (Response response = commit.content(file.name(), at)) {
+            if (response.status() == 200) {
+                at = 0;
+            } else if (!response.header("Content-Range").startsWith("bytes " + at + "-")) {
+                out.truncate(0);
+                throw commit.broken(file.name(), new IOException("the server sent another range"));
+            }
+            out.truncate(at).position(at);
+            byte[] buffer = new byte[BUFFER_BYTES];
+            while (at < file.size()) {
+                written.accept(at);
+                Retries.checkInterrupt();
+                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read(response, buffer, at));
+                while (bytes.hasRemaining()) {
+                    at += out.write(bytes);
+                }
+            }
+            written.accept(at);
+        }
+    }
+
+    private int read(Response response, byte[] buffer, long at) throws Transient {
+        try {
+            int count = response.body().read(buffer);
+            if (count < 0) {
+                throw new IOException("it ended after " + at + " of " + file.size() + " bytes");
+            }
+            return count;
+        } catch (IOException e) {
+            throw commit.broken(file.name(), e);
+        }
+    }
+
+    /** Checks what is on the disk, whoever wrote it. */
+    private boolean verified() throws IOException {
+        if (Files.size(partial) != file.size()) {
+            return false;
+        }
+        MessageDigest digest = file.digest();
+        try (InputStream in = new DigestInputStream(Files.newInputStream(partial), digest)) {
+            in.transferTo(OutputStream.nullOutputStream());
+        }
+        return HexFormat.of().formatHex(digest.digest()).equals(file.checksum());
+    }
+}

@@ -1,0 +1,55 @@
+package org.steelworks.ops.jobs.hub;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import org.steelworks.core.hub.HubException;
+
+/** Counts the failed attempts of one request and pauses between them. Not thread-safe. */
+final class Retries {
+    /** Attempts in a row that may fail without progress. */
+    private static final int MAX_ATTEMPTS = 5;
+    /** A server that asks for a longer pause is reported to the user, who may prefer a mirror. */
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
+    private final Duration firstPause;
+    private final HubProgress progress;
+    private int failures;
+
+    Retries(HubSettings settings, HubProgress progress) {
+        this.firstPause = settings.firstPause();
+        this.progress = progress;
+    }
+
+    /** The last attempt got further than all before it, so the count begins again. */
+    void progressed() {
+        failures = 0;
+    }
+
+    /** Waits until the next attempt is due, or throws the failure where there is to be none. */
+    void after(HubHttp.Transient failed) throws HubException {
+        if (++failures >= MAX_ATTEMPTS || failed.retryAfter.compareTo(MAX_PAUSE) > 0) {
+            throw failed.failure;
+        }
+        if (failed.retryAfter.isZero()) {
+            pause(firstPause.multipliedBy(1L << (failures - 1)));
+        } else {
+            progress.note(failed.failure.reason() + "; trying again in " + failed.retryAfter.toSeconds() + " s");
+            pause(failed.retryAfter);
+        }
+    }
+
+    /** Waits that long, unless the thread is interrupted. */
+    static void pause(Duration time) throws HubException {
+        long end = System.nanoTime() + time.toNanos();
+        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+            checkInterrupt();
+            LockSupport.parkNanos(left);
+        }
+    }
+
+    static void checkInterrupt() throws HubException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new HubException(HubException.Kind.FAILED, "the download was stopped", "start it again to resume it");
+        }
+    }
+}

@@ -1,0 +1,329 @@
+package org.steelworks.ops.jobs.pipeline;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.jobs.files.CleaningEvents;
+import org.steelworks.ops.jobs.files.RunLog;
+import org.steelworks.ops.jobs.files.RunNews;
+
+/**
+ * A job of kind {@code pipeline}: submits each stage as a job of its own when the one before has succeeded, and ends as its last
+ * stage does. A stage is found by its folder, so a pipeline that is launched again needs to remember nothing. Reads recipes:
+ * spawn on the blocking dispatcher.
+ */
+public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
+    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final int PAGE = 200;
+
+    sealed interface Message {}
+
+    private record Asked(RunCommand command) implements Message {}
+
+    private record Look() implements Message {}
+
+    /** @param answer null where none came in time */
+    private record Answered(JobAnswer answer) implements Message {}
+
+    private final RunRequest request;
+    private final Clock clock;
+    private final CleaningEvents events;
+    private final Consumer<RunNews> news;
+    private final PipelineStages stages;
+    private int stage;
+    /** The job of the present stage, as it was last seen; null before it was found or made. */
+    private JobView job;
+    /** The pipeline's own. */
+    private JobView own;
+
+    private boolean searched;
+    private boolean followed;
+    private boolean asking;
+    private boolean stopping;
+    private boolean ended;
+    private Reason told = Reason.NONE;
+    private String obstacle = "";
+
+    /**
+     * Starts the job.
+     *
+     * @param watcher hears what is told of the job
+     */
+    public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
+        Behavior<Message> behavior = Behaviors.setup(context -> {
+            try {
+                CleaningEvents events = CleaningEvents.open(request.dir(), request.fence());
+                return Behaviors.withTimers(
+                        timers -> new PipelineJob(context, timers, request, events, watcher, clock));
+            } catch (IOException e) {
+                request.replyTo().tell(new RunUpdate.Failed(0, e.getMessage() == null ? e.toString() : e.getMessage()));
+                return Behaviors.empty();
+            }
+        });
+        return Behaviors.transformMessages(
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+    }
+
+    private PipelineJob(
+            ActorContext<Message> context,
+            TimerScheduler<Message> timers,
+            RunRequest request,
+            CleaningEvents events,
+            Consumer<RunNews> watcher,
+            Clock clock) {
+        super(context);
+        this.request = request;
+        this.clock = clock;
+        this.events = events;
+        this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
+        this.stages = new PipelineStages(request.recipe(), request.dir());
+        say("started", request.resume() ? "goes on: stages that are done stay done" : stages.count() + " stages");
+        timers.startTimerWithFixedDelay(new Look(), LOOK);
+        context.getSelf().tell(new Look());
+    }
+
+    @Override
+    public Receive<Message> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Look.class, this::onLook)
+                .onMessage(Answered.class, this::onAnswered)
+                .onSignal(PostStop.class, this::onPostStop)
+                .build();
+    }
+
+    private Behavior<Message> onAsked(Asked asked) {
+        if (asked.command() instanceof RunCommand.Suspend && !ended) {
+            // its stage is told the same by the scheduler, and goes on by itself
+            end(new RunUpdate.Stopped(stage));
+        } else if (asked.command() instanceof RunCommand.Stop) {
+            stopping = true;
+        }
+        return this;
+    }
+
+    private Behavior<Message> onLook(Look look) {
+        if (asking || ended) {
+            return this;
+        }
+        if (!searched) {
+            own = null;
+            list(null);
+        } else if (job == null) {
+            act();
+        } else {
+            JobId id = job.id();
+            ask(replyTo -> new JobScheduler.Get(id, replyTo));
+        }
+        return this;
+    }
+
+    private void list(JobId after) {
+        ask(replyTo -> new JobScheduler.ListJobs(after, PAGE, replyTo));
+    }
+
+    private void ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> question) {
+        asking = true;
+        getContext()
+                .ask(
+                        JobAnswer.class,
+                        request.jobs(),
+                        PATIENCE,
+                        question::apply,
+                        (answer, failure) -> new Answered(answer));
+    }
+
+    private Behavior<Message> onAnswered(Answered answered) {
+        asking = false;
+        if (ended || answered.answer() == null) {
+            return this;
+        }
+        if (answered.answer() instanceof JobAnswer.Refused refused) {
+            onRefused(refused);
+            return this;
+        }
+        wait("");
+        if (answered.answer() instanceof JobAnswer.Listed listed) {
+            onListed(listed);
+        } else if (answered.answer() instanceof JobAnswer.Found found) {
+            job = found.job();
+            act();
+        } else if (answered.answer() instanceof JobAnswer.Accepted accepted) {
+            if (accepted.created()) {
+                say(
+                        "stage",
+                        "stage " + place() + " begins as job " + accepted.job().id());
+            }
+            job = accepted.job();
+            followed = true;
+            tell();
+        }
+        return this;
+    }
+
+    private void onListed(JobAnswer.Listed listed) {
+        String folder = stages.folder(stage).toString();
+        for (JobView one : listed.jobs()) {
+            if (one.id().equals(request.job())) {
+                own = one;
+            } else if (one.dir().equals(folder)) {
+                job = one;
+            }
+        }
+        if (listed.next() != null) {
+            list(new JobId(listed.next()));
+            return;
+        }
+        searched = true;
+        act();
+    }
+
+    /** What passes by itself is waited for. */
+    private void onRefused(JobAnswer.Refused refused) {
+        switch (refused.cause()) {
+            case QUEUE_FULL -> wait("stage " + place() + " cannot be submitted yet: " + refused.reason());
+            case NOT_FOUND, WRONG_STATE -> {
+                job = null;
+                searched = false;
+            }
+            default -> fail("stage " + place() + " is refused: " + refused.reason() + ". " + refused.hint());
+        }
+    }
+
+    private void act() {
+        switch (StageRule.decide(job, followed, stopping)) {
+            case SUBMIT -> submit();
+            case RESUME -> {
+                JobId id = job.id();
+                ask(replyTo -> new JobScheduler.Resume(id, replyTo));
+            }
+            case WATCH -> {
+                followed = true;
+                tell();
+            }
+            case STOP -> {
+                JobId id = job.id();
+                ask(replyTo -> new JobScheduler.Stop(id, replyTo));
+            }
+            case NEXT -> next();
+            case STOPPED -> {
+                say("stopped", job == null ? "stopped on request" : "stopped with its stage, job " + job.id());
+                end(new RunUpdate.Stopped(stage));
+            }
+            case FAILED ->
+                fail("stage " + place() + ", job " + job.id() + ", failed: " + job.reason()
+                        + "; mend what it names, then resume this job");
+        }
+    }
+
+    private void submit() {
+        String text;
+        try {
+            text = stages.recipe(stage, List.of()).resolvedYaml();
+        } catch (RecipeException e) {
+            fail("stage " + place() + " cannot begin: " + e.getMessage());
+            return;
+        }
+        String name = (own == null ? request.job().value() : own.name()) + " " + stages.name(stage);
+        int priority = own == null ? 0 : own.priority();
+        ask(replyTo -> new JobScheduler.Submit(
+                request.job() + "/" + stages.name(stage),
+                text,
+                "recipe",
+                request.dir().toString(),
+                stages.folder(stage).toString(),
+                name,
+                priority,
+                own == null || own.owner() == null ? null : own.owner().ofStages(),
+                replyTo));
+    }
+
+    private void next() {
+        say("stage_ended", "stage " + place() + ", job " + job.id() + ", is done");
+        stage++;
+        job = null;
+        searched = false;
+        followed = false;
+        if (stage == stages.count()) {
+            say("ended", "all " + stages.count() + " stages are done");
+            end(new RunUpdate.Finished(stage));
+            return;
+        }
+        getContext().getSelf().tell(new Look());
+    }
+
+    /** For people: which of how many, and what it does. */
+    private String place() {
+        return stage + 1 + " of " + stages.count() + " (" + stages.kind(stage).key() + ")";
+    }
+
+    private void tell() {
+        String done = job.state() == JobState.RUNNING
+                ? ", " + RunKind.of(job.kind()).progress() + " " + job.step()
+                        + (job.steps() == 0 ? "" : " of " + job.steps())
+                : job.reason().isEmpty() ? "" : ": " + job.reason();
+        Reason sentence = ReasonCode.STAGE_PROGRESS.of(
+                place(), job.id(), job.state().name().toLowerCase(Locale.ROOT) + done);
+        if (!sentence.equals(told)) {
+            told = sentence;
+            request.replyTo().tell(new RunUpdate.Cleaned(stage, stages.count(), null, sentence));
+        }
+    }
+
+    private void wait(String reason) {
+        if (!reason.equals(obstacle)) {
+            obstacle = reason;
+            request.replyTo().tell(new RunUpdate.Waiting(reason));
+        }
+    }
+
+    private void fail(String reason) {
+        say("failed", reason);
+        end(new RunUpdate.Failed(stage, reason));
+    }
+
+    private void end(RunUpdate result) {
+        ended = true;
+        request.replyTo().tell(result);
+    }
+
+    private Behavior<Message> onPostStop(PostStop signal) {
+        try {
+            events.close();
+        } catch (IOException e) {
+            getContext().getLog().error("the files of job {} cannot be closed: {}", request.job(), e.toString(), e);
+        }
+        return this;
+    }
+
+    private void say(String type, String sentence) {
+        news.accept(
+                new RunNews.Told(new RunId(request.job().value()), clock.instant(), type, "", Reason.plain(sentence)));
+    }
+}

@@ -1,0 +1,133 @@
+package org.steelworks.ops.jobs.plan;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.PacePlan;
+import org.steelworks.gpu.plan.PacePlan.Shape;
+import org.steelworks.gpu.plan.PacePlan.Times;
+import org.steelworks.gpu.train.RunDevice;
+import org.steelworks.gpu.train.StepSpecs;
+import org.steelworks.gpu.train.TrainStep;
+import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.jobs.replay.RunStateSource;
+
+/** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
+public final class PaceProbe {
+    /** Steps of a model. The first one warms up, and the median of the others counts. */
+    private static final int STEPS = 4;
+    /** One layer's time is a small difference of two measurements, so the deeper model has as many layers as are cheap. */
+    private static final int MAX_LAYERS = 6;
+
+    private static final long MAX_LAYER_PARAMETERS = 20_000_000;
+
+    private static final long SEED = 1;
+
+    private PaceProbe() {}
+
+    /** Takes a few seconds and the memory of a few layers. */
+    public static Times measure(RunSpec run, Shape shape) {
+        try (DeviceThread device =
+                DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
+            return device.call("measure steps", () -> {
+                try (KernelLibrary library = KernelLibrary.open()) {
+                    int layers = deepLayers(run.model().spec());
+                    double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+                    double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
+                    return new Times(
+                            one,
+                            one + (deep - one) / (layers - 1),
+                            seconds(library, run, shape, 1, shape.largeVocab(), 1),
+                            seconds(library, run, shape, 1, shape.smallVocab(), 2));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+    }
+
+    private static int deepLayers(ModelSpec model) {
+        long cheap = 1
+                + MAX_LAYER_PARAMETERS / ParameterTable.of(model.withSize(1, 1)).elements();
+        return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
+    }
+
+    private static double seconds(KernelLibrary library, RunSpec run, Shape shape, int layers, int vocab, int leaves)
+            throws IOException, InterruptedException {
+        ModelSpec model = run.model().spec().withSize(layers, vocab);
+        TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());
+        RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
+        SplittableRandom random = new SplittableRandom(SEED);
+        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, vocab)
+                .toArray();
+        try (RunDevice device = RunDevice.open(library, setup, new RunStateSource(setup), BufferSource.PRIVATE, null)) {
+            TrainStep step = new TrainStep(
+                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            step.load(Base.initial());
+            long[] tookNs = new long[STEPS];
+            for (int i = 0; i < STEPS; i++) {
+                long beganNs = System.nanoTime();
+                step.run(i + 1L, i, leaf -> tokens);
+                tookNs[i] = System.nanoTime() - beganNs;
+            }
+            Arrays.sort(tookNs, 1, STEPS);
+            return tookNs[STEPS / 2] / 1e9;
+        }
+    }
+
+    /**
+     * What a run will take; one whose model writes answers: where none ends early.
+     *
+     * @param workers in all
+     * @param here how many of them a machine like this one has
+     */
+    public static PacePlan plan(RunSpec run, Workload workload, int workers, int here, int replicas) {
+        ModelSpec model = run.model().spec();
+        int length = workload.length();
+        ObjectiveSpec objective = run.objective();
+        TrainSpec train = objective == null ? run.train() : run.train().withRows(objective.rows());
+        Shape shape = Shape.of(train, model, length);
+        double busy = run.train().device() == TrainSpec.Device.CUDA
+                ? (double) here / Math.max(1, CudaDevices.here().names().size())
+                : (double) here
+                        * run.cluster().threadsPerWorker()
+                        / Runtime.getRuntime().availableProcessors();
+        PacePlan pace = PacePlan.of(
+                model,
+                train,
+                length,
+                shape,
+                measure(run, shape),
+                workers,
+                replicas,
+                1 / Math.max(1, busy),
+                new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
+        if (objective != null && objective.needsStart()) {
+            pace = pace.comparing(train.steps());
+        }
+        if (objective != null && objective.grpo() != null) {
+            long prompts = (train.leaves() + (long) workers - 1)
+                    / workers
+                    * run.train().leafSequences();
+            pace = pace.waiting(prompts * GenerationProbe.measure(run, shape) * Math.max(1, busy), train.steps());
+        }
+        // as in the metrics of a run, a row counts as data.sequence_length tokens
+        double tokens = (double) train.globalBatch() * run.data().sequenceLength();
+        return new PacePlan(
+                pace.stepSeconds(), tokens / pace.stepSeconds(), pace.validationSeconds(), pace.totalSeconds());
+    }
+}

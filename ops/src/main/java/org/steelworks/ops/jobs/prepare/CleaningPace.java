@@ -1,0 +1,49 @@
+package org.steelworks.ops.jobs.prepare;
+
+import java.util.Locale;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.data.clean.flow.PrepareProgress;
+import org.steelworks.ops.jobs.files.Eta;
+
+/** How fast a cleaning is: measures from the first progress on, so that what an earlier run did is not counted. */
+final class CleaningPace {
+    private long firstNs;
+    private long firstBytes = -1;
+
+    /** How far it is at a moment of a clock that only goes forward. */
+    JobView.Cleaning at(PrepareProgress progress, long nowNs) {
+        if (firstBytes < 0) {
+            firstBytes = progress.bytesDone();
+            firstNs = nowNs;
+        }
+        long mine = progress.bytesDone() - firstBytes;
+        long left = progress.bytesTotal() - progress.bytesDone();
+        Double secondsLeft = mine <= 0 ? null : (Double) ((nowNs - firstNs) / 1e9 / mine * left);
+        return new JobView.Cleaning(
+                progress.bytesDone(),
+                progress.bytesTotal(),
+                progress.documents(),
+                progress.kept(),
+                progress.nodes(),
+                secondsLeft);
+    }
+
+    /** The same for people. */
+    static Reason sentence(JobView.Cleaning cleaning) {
+        return ReasonCode.PREPARE_PROGRESS.of(
+                String.format(Locale.ROOT, "%.1f", cleaning.bytesDone() / 1e6),
+                String.format(Locale.ROOT, "%.1f", cleaning.bytesTotal() / 1e6),
+                count(cleaning.documents()),
+                count(cleaning.kept()),
+                cleaning.nodes(),
+                cleaning.secondsLeft() == null
+                        ? ReasonCode.TIME_UNKNOWN.of()
+                        : ReasonCode.TIME_LEFT.of(Eta.text(cleaning.secondsLeft())));
+    }
+
+    static String count(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
+    }
+}

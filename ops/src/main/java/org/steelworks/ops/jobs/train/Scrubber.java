@@ -1,0 +1,48 @@
+package org.steelworks.ops.jobs.train;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.ops.jobs.files.CheckpointScrub;
+
+/** Has a run's checkpoints read from time to time while it trains. Blocks on the disk: spawn on the blocking dispatcher. */
+final class Scrubber {
+    enum Command {
+        LOOK
+    }
+
+    private Scrubber() {}
+
+    /**
+     * Creates the behaviour.
+     *
+     * @param every between two checkpoints; zero: never
+     * @param found hears what is damaged
+     */
+    static Behavior<Command> create(Path checkpoints, Duration every, Consumer<CheckpointScrub.Fault> found) {
+        if (every.isZero()) {
+            return Behaviors.empty();
+        }
+        return Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(Command.LOOK, every);
+            CheckpointScrub[] scrub = new CheckpointScrub[1];
+            return Behaviors.receive((context, look) -> {
+                try {
+                    if (scrub[0] == null && Files.isDirectory(checkpoints)) {
+                        scrub[0] = new CheckpointScrub(checkpoints);
+                    }
+                    Optional<CheckpointScrub.Fault> fault = scrub[0] == null ? Optional.empty() : scrub[0].next();
+                    fault.ifPresent(found);
+                } catch (IOException e) {
+                    context.getLog().warn("the checkpoints in {} cannot be looked at: {}", checkpoints, e.toString());
+                }
+                return Behaviors.same();
+            });
+        });
+    }
+}

@@ -1,0 +1,210 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.run.EvalRun;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.LetterTask;
+import org.steelworks.eval.task.Style;
+
+/**
+ * Questions by letters behind examples that all of them have in common, as {@code steel eval --style lm-eval} asks them, beside
+ * lm-eval with transformers. Both find the same log-likelihoods, or nothing is reported.
+ */
+public final class EvalBench {
+    /** What lm-eval's users compare to. */
+    static final double TOLERANCE = 1e-4;
+
+    private static final String RIVAL = "lm-eval";
+    private static final int EXAMPLES = 5;
+
+    private final ModelSpec spec;
+    private final int questions;
+    private final int threads;
+    private final TorchBaseline baseline;
+    private final int pairs;
+    private final Consumer<String> progress;
+
+    /** @param baseline {@code bench/model_baseline.py}; null for none */
+    public EvalBench(
+            ModelSpec spec, int questions, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+        if (questions < 2) {
+            throw new BenchFailure("--questions " + questions + ": what questions share shows from the second on");
+        }
+        this.spec = spec;
+        this.questions = questions;
+        this.threads = threads;
+        this.baseline = baseline;
+        this.pairs = pairs;
+        this.progress = progress;
+    }
+
+    /**
+     * One evaluation, without its start.
+     *
+     * @param seconds for all questions
+     * @param processor seconds that processors worked for it
+     * @param scores log-likelihoods of all letters, question by question
+     */
+    record Sample(double seconds, double processor, List<Double> scores) {}
+
+    /** Measures; every pair asks with nothing remembered. */
+    public ObjectNode run(Path folder) throws IOException {
+        if (baseline != null && !baseline.programs(folder).contains(RIVAL)) {
+            throw new BenchFailure(baseline.python() + " has no lm-eval with transformers (pip install -r"
+                    + " bench/requirements.txt): name an interpreter that has with --python");
+        }
+        Path model = UntrainedFolder.write(spec, folder);
+        Path exam = Files.createDirectories(folder.resolve("exam"));
+        InventedExam.write(exam, EXAMPLES, questions, UntrainedFolder.SEED);
+        List<Sample> ours = new ArrayList<>();
+        List<Sample> theirs = new ArrayList<>();
+        double difference = 0;
+        // the first round is compiled as it runs
+        ask(model, exam);
+        for (int pair = 1; pair <= pairs; pair++) {
+            ours.add(ask(model, exam));
+            say(pair, "steel", ours);
+            if (baseline != null) {
+                theirs.add(baselineSample(model, exam, folder));
+                say(pair, RIVAL, theirs);
+                difference = Math.max(difference, difference(ours.get(pair - 1).scores, theirs.get(pair - 1).scores));
+            }
+        }
+        ObjectNode report = JsonNodeFactory.instance.objectNode();
+        report.put("bench", "eval").put("threads", threads).put("pairs", pairs);
+        report.put("parameters", ParameterTable.of(spec).elements());
+        report.put("questions", questions).put("examples", EXAMPLES);
+        put(report.putObject("steel"), ours);
+        if (baseline != null) {
+            ObjectNode rival = report.putObject("baselines").putObject(RIVAL);
+            put(rival, theirs);
+            // a rate is the inverse of a time: more is better, as in the other benches
+            Figures.put(rival, "ratio", Median.ofRatios(theirs, ours, Sample::seconds));
+            Figures.put(rival, "processor_ratio", Median.ofRatios(theirs, ours, Sample::processor));
+            rival.put("largest_difference", "%.1e".formatted(difference));
+        }
+        return report;
+    }
+
+    private Sample ask(Path model, Path exam) throws IOException {
+        PromptOptions asking = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");
+        EvalSpec asked = new EvalSpec(
+                model,
+                null,
+                List.of(EvalTask.CMMLU),
+                exam,
+                exam,
+                EvalSpec.ALL,
+                EXAMPLES,
+                List.of(),
+                ModelDevice.cpu(threads),
+                asking);
+        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        List<Sample> samples = new ArrayList<>();
+        EvalRun.open(asked, evaluation -> {
+            List<Double> scores = new ArrayList<>();
+            long startNs = System.nanoTime();
+            long processorNs = system.getProcessCpuTime();
+            for (Map.Entry<String, Long> task : evaluation.samples().entrySet()) {
+                for (long sample = 0; sample < task.getValue(); sample++) {
+                    for (JsonNode letter :
+                            evaluation.compute(task.getKey(), sample).path("filtered_resps")) {
+                        scores.add(letter.get(0).asDouble());
+                    }
+                }
+            }
+            samples.add(new Sample(
+                    (System.nanoTime() - startNs) / 1e9, (system.getProcessCpuTime() - processorNs) / 1e9, scores));
+        });
+        return samples.get(0);
+    }
+
+    private Sample baselineSample(Path model, Path exam, Path folder) throws IOException {
+        String subject = ChoiceExam.CMMLU.nameOf(InventedExam.SUBJECT);
+        JsonNode measured = baseline.run(
+                List.of(
+                        "--case",
+                        RIVAL,
+                        "--model",
+                        model.toString(),
+                        "--exam",
+                        exam.toString(),
+                        "--description",
+                        LetterTask.CMMLU_LM_EVAL.header(subject),
+                        "--examples",
+                        Integer.toString(EXAMPLES),
+                        "--threads",
+                        Integer.toString(threads)),
+                TorchBaseline.offline(folder),
+                folder);
+        List<Double> scores = new ArrayList<>();
+        measured.path("scores").forEach(score -> scores.add(score.asDouble()));
+        return new Sample(
+                measured.path("seconds").asDouble(),
+                measured.path("processor_seconds").asDouble(),
+                scores);
+    }
+
+    /** The largest difference of two evaluations. */
+    static double difference(List<Double> ours, List<Double> theirs) {
+        if (ours.size() != theirs.size()) {
+            throw new BenchFailure("steel scored " + ours.size() + " letters and lm-eval " + theirs.size()
+                    + ": they were not asked the same; please report it");
+        }
+        double largest = 0;
+        for (int letter = 0; letter < ours.size(); letter++) {
+            double difference = Math.abs(ours.get(letter) - theirs.get(letter));
+            // not a number is no agreement either
+            if (!(difference <= TOLERANCE)) {
+                throw new BenchFailure(
+                        "letter %d of question %d has the log-likelihood %f here and %f in lm-eval, more than %s apart: different work cannot be compared; please report it"
+                                .formatted(
+                                        letter % 4 + 1,
+                                        letter / 4 + 1,
+                                        ours.get(letter),
+                                        theirs.get(letter),
+                                        TOLERANCE));
+            }
+            largest = Math.max(largest, difference);
+        }
+        return largest;
+    }
+
+    private void say(int pair, String who, List<Sample> samples) {
+        Sample last = samples.get(samples.size() - 1);
+        progress.accept("pair %d of %d: %s %.0f ms a question, %.0f ms of them processor time"
+                .formatted(pair, pairs, who, 1e3 * last.seconds / questions, 1e3 * last.processor / questions));
+    }
+
+    private void put(ObjectNode node, List<Sample> samples) {
+        Figures.put(
+                node,
+                "ms_per_question",
+                Median.of(samples.stream()
+                        .map(sample -> 1e3 * sample.seconds / questions)
+                        .toList()));
+        Figures.put(
+                node,
+                "processor_ms_per_question",
+                Median.of(samples.stream()
+                        .map(sample -> 1e3 * sample.processor / questions)
+                        .toList()));
+    }
+}

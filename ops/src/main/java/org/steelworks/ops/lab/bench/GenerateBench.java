@@ -1,0 +1,226 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.SharedGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.WritingListener;
+
+/** Greedy generation with a key-value cache: reading a prompt (prefill), then writing token by token (decode). */
+public final class GenerateBench {
+    private static final String TRANSFORMERS = "transformers";
+    private static final long SEED = 1;
+    private static final int MOST_TEXTS = 256;
+
+    private final BenchModel model;
+    private final int newTokens;
+    private final int texts;
+    private final int threads;
+    private final TorchBaseline baseline;
+    private final int pairs;
+    private final Consumer<String> progress;
+
+    /**
+     * @param model its sequence is the prompt's length
+     * @param newTokens tokens written behind it, at least 2
+     * @param texts written side by side
+     * @param baseline null for none
+     */
+    public GenerateBench(
+            BenchModel model,
+            int newTokens,
+            int texts,
+            int threads,
+            TorchBaseline baseline,
+            int pairs,
+            Consumer<String> progress) {
+        if (newTokens < 2) {
+            throw new BenchFailure("--new-tokens " + newTokens + ": decoding is measured from the second token on");
+        }
+        this.model = model;
+        this.newTokens = newTokens;
+        if (texts < 1 || texts > MOST_TEXTS) {
+            throw new BenchFailure("--texts " + texts + ": give 1 to " + MOST_TEXTS);
+        }
+        this.texts = texts;
+        this.threads = threads;
+        this.baseline = baseline;
+        this.pairs = pairs;
+        this.progress = progress;
+    }
+
+    private record Sample(double prefill, double decode) {}
+
+    /** Measures; the model is made once, every pair begins with an empty cache. */
+    public ObjectNode run(Path folder) throws IOException {
+        List<Sample> ours = new ArrayList<>();
+        List<Sample> eager = new ArrayList<>();
+        List<Sample> transformers = new ArrayList<>();
+        Optional<TorchBaseline> library = library(folder);
+        Path exported = library.isEmpty() ? null : UntrainedFolder.write(spec(), folder);
+        try (LanguageModel loaded = LanguageModel.untrained(spec(), SEED, null, ModelDevice.cpu(threads))) {
+            write(loaded);
+            for (int pair = 1; pair <= pairs; pair++) {
+                ours.add(write(loaded));
+                say(pair, "steel", ours);
+                if (baseline != null) {
+                    eager.add(baselineSample(folder));
+                    say(pair, "torch", eager);
+                }
+                if (library.isPresent()) {
+                    transformers.add(librarySample(library.get(), exported, folder));
+                    say(pair, TRANSFORMERS, transformers);
+                }
+            }
+        }
+        ObjectNode report = JsonNodeFactory.instance.objectNode();
+        report.put("bench", "generate").put("threads", threads).put("pairs", pairs);
+        report.put("prompt_tokens", model.sequence())
+                .put("new_tokens", newTokens)
+                .put("texts", texts);
+        put(report.putObject("steel"), ours);
+        compare(report, "eager", ours, eager);
+        compare(report, TRANSFORMERS, ours, transformers);
+        return report;
+    }
+
+    private static void compare(ObjectNode report, String name, List<Sample> ours, List<Sample> theirs) {
+        if (!theirs.isEmpty()) {
+            ObjectNode rival = report.withObject("/baselines").putObject(name);
+            put(rival, theirs);
+            Figures.put(rival, "prefill_ratio", Median.ofRatios(ours, theirs, Sample::prefill));
+            Figures.put(rival, "decode_ratio", Median.ofRatios(ours, theirs, Sample::decode));
+        }
+    }
+
+    private ModelSpec spec() {
+        return model.spec(model.sequence() + newTokens);
+    }
+
+    /** The script that runs transformers, where the baseline's Python has it. */
+    private Optional<TorchBaseline> library(Path folder) throws IOException {
+        Optional<TorchBaseline> script = baseline == null ? Optional.empty() : baseline.beside("model_baseline.py");
+        return script.isPresent() && script.get().programs(folder).contains(TRANSFORMERS) ? script : Optional.empty();
+    }
+
+    private Sample librarySample(TorchBaseline library, Path exported, Path folder) throws IOException {
+        JsonNode seconds = library.generate(
+                        TRANSFORMERS, exported, threads, model.sequence(), newTokens, List.of(texts), folder)
+                .path(Integer.toString(texts));
+        double first = seconds.path("first").asDouble();
+        return new Sample(
+                texts * model.sequence() / first,
+                texts * (newTokens - 1) / (seconds.path("all").asDouble() - first));
+    }
+
+    /** Notes when each text got its tokens. */
+    private static final class Clock implements WritingListener {
+        private final List<Long> tokensNs;
+        private final CountDownLatch ended;
+
+        private Clock(List<Long> tokensNs, CountDownLatch ended) {
+            this.tokensNs = tokensNs;
+            this.ended = ended;
+        }
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            tokensNs.add(System.nanoTime());
+            return true;
+        }
+
+        @Override
+        public void onEnd(Completion.End end) {
+            ended.countDown();
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            ended.countDown();
+            throw cause;
+        }
+    }
+
+    private Sample write(LanguageModel loaded) {
+        SplittableRandom random = new SplittableRandom(SEED);
+        List<List<Long>> tokensNs = new ArrayList<>();
+        CountDownLatch ended = new CountDownLatch(texts);
+        Generator.Request request = new Generator.Request(newTokens, Sampling.GREEDY, Set.of());
+        long startNs = System.nanoTime();
+        try (SharedGenerator shared = loaded.share(new SharedGenerator.Limits(texts, texts, Long.MAX_VALUE, 0))) {
+            for (int text = 0; text < texts; text++) {
+                int[] prompt =
+                        random.ints(model.sequence(), 0, model.vocabulary()).toArray();
+                List<Long> written = new ArrayList<>();
+                tokensNs.add(written);
+                shared.begin(prompt, request, new Clock(written, ended), () -> false);
+            }
+            ended.await();
+        } catch (InterruptedException e) {
+            throw new BenchFailure("interrupted while texts were written");
+        }
+        long allBegunNs =
+                tokensNs.stream().mapToLong(written -> written.get(0)).max().orElseThrow();
+        long endNs = tokensNs.stream()
+                .mapToLong(written -> written.get(written.size() - 1))
+                .max()
+                .orElseThrow();
+        // tokens that came while other prompts were read say nothing of how fast it writes
+        long written = tokensNs.stream()
+                .flatMap(List::stream)
+                .filter(ns -> ns > allBegunNs)
+                .count();
+        return new Sample(
+                (double) texts * model.sequence() / ((allBegunNs - startNs) / 1e9),
+                written / ((endNs - allBegunNs) / 1e9));
+    }
+
+    private Sample baselineSample(Path folder) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--case", "generate"));
+        arguments.addAll(model.arguments());
+        arguments.addAll(List.of(
+                "--new-tokens",
+                Integer.toString(newTokens),
+                "--texts",
+                Integer.toString(texts),
+                "--threads",
+                Integer.toString(threads)));
+        JsonNode measured = baseline.run(arguments, Map.of(), folder);
+        return new Sample(
+                measured.path("prefill_tokens_per_second").asDouble(),
+                measured.path("decode_tokens_per_second").asDouble());
+    }
+
+    private void say(int pair, String who, List<Sample> samples) {
+        Sample last = samples.get(samples.size() - 1);
+        progress.accept("pair %d of %d: %s reads %.0f and writes %.1f tokens/s"
+                .formatted(pair, pairs, who, last.prefill, last.decode));
+    }
+
+    private static void put(ObjectNode node, List<Sample> samples) {
+        Figures.put(
+                node,
+                "prefill_tokens_per_second",
+                Median.of(samples.stream().map(Sample::prefill).toList()));
+        Figures.put(
+                node,
+                "decode_tokens_per_second",
+                Median.of(samples.stream().map(Sample::decode).toList()));
+    }
+}

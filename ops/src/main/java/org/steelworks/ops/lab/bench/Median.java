@@ -1,0 +1,35 @@
+package org.steelworks.ops.lab.bench;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Middle and range of some measurements.
+ *
+ * @param value the middle one, or the mean of the two middle ones
+ */
+record Median(double value, double least, double most) {
+    static Median of(List<Double> values) {
+        if (values.isEmpty()) {
+            throw new IllegalArgumentException("nothing was measured");
+        }
+        double[] sorted =
+                values.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+        int half = sorted.length / 2;
+        double middle = sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+        return new Median(middle, sorted[0], sorted[sorted.length - 1]);
+    }
+
+    static Median of(double... values) {
+        return of(Arrays.stream(values).boxed().toList());
+    }
+
+    /** Of {@code figure} of each over that of its partner in the same pair. */
+    static <S> Median ofRatios(List<S> over, List<S> under, ToDoubleFunction<S> figure) {
+        return of(IntStream.range(0, over.size())
+                .mapToObj(pair -> figure.applyAsDouble(over.get(pair)) / figure.applyAsDouble(under.get(pair)))
+                .toList());
+    }
+}

@@ -1,0 +1,202 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/**
+ * SFT of a pretrained model in fp32 with {@code steel train}, beside a loop over transformers with the same rows, padding, batch
+ * size, gradient accumulation and threads, and beside what {@code steel plan} predicts for the same recipe.
+ *
+ * @param model Hugging Face folder
+ * @param steps timed steps; one more runs before them
+ * @param baseline {@code bench/model_baseline.py}; null for none
+ */
+public record ModelTuningBench(
+        Path steel, Path model, int threads, int steps, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int SEQUENCE_LENGTH = 512;
+    private static final int MICRO_BATCH = 4;
+    private static final int BATCH = 8;
+    private static final int MIN_WORDS = 40;
+    private static final int MAX_WORDS = 200;
+    private static final long SEED = 1;
+    private static final double MEBI = 1 << 20;
+    /** Common words, so that most tokenizers make one token of each. */
+    private static final List<String> WORDS = List.of(
+            "the of and to in is that it for on with as was at by this from or have not water time people year day way house work"
+                    .split(" "));
+
+    public ModelTuningBench {
+        if (steps < 1) {
+            throw new BenchFailure("--steps " + steps + ": at least one is timed");
+        }
+    }
+
+    /**
+     * One run of one side.
+     *
+     * @param rate tokens of the examples per second, without padding
+     * @param peak of the largest process, MiB
+     * @param allPeaks sum over all processes, MiB
+     * @param seconds of the whole command
+     */
+    private record Sample(double rate, double peak, double allPeaks, double seconds) {}
+
+    /** Measures. */
+    public ObjectNode run(Path folder) throws IOException {
+        SteelTraining training = new SteelTraining(steel, 1, threads);
+        Path recipe = recipe(folder);
+        Path rows = folder.resolve("rows.jsonl");
+        long tokens = writeRows(training.rows(recipe, folder), rows);
+        progress.accept("running steel plan");
+        JsonNode plan = training.plan(recipe, folder);
+        List<Sample> ours = new ArrayList<>();
+        List<Sample> theirs = new ArrayList<>();
+        for (int pair = 1; pair <= pairs; pair++) {
+            progress.accept("pair %d of %d: running steel train".formatted(pair, pairs));
+            long beganNs = System.nanoTime();
+            SteelTraining.Run run = training.run(recipe, folder);
+            ours.add(new Sample(
+                    tokens / run.sumOfLater("seconds"),
+                    run.process().largestPeak() / MEBI,
+                    run.process().allPeaks() / MEBI,
+                    (System.nanoTime() - beganNs) / 1e9));
+            if (baseline != null) {
+                progress.accept("pair %d of %d: running transformers".formatted(pair, pairs));
+                JsonNode measured = baseline.tune(model, rows, threads, MICRO_BATCH, BATCH, run.firstLoss(), folder);
+                double peak = measured.path("peak_rss_mb").asDouble();
+                theirs.add(new Sample(tokens / measured.path("seconds").asDouble(), peak, peak, Double.NaN));
+            }
+        }
+        return report(plan, tokens, ours, theirs);
+    }
+
+    private ObjectNode report(JsonNode plan, long tokens, List<Sample> ours, List<Sample> theirs) {
+        ObjectNode report = JsonNodeFactory.instance.objectNode();
+        report.put("bench", "sft")
+                .put("model", model.toString())
+                .put("threads", threads)
+                .put("pairs", pairs);
+        report.put("parameters", plan.path("parameters").asLong());
+        report.put("examples_per_step", BATCH).put("micro_batch", MICRO_BATCH).put("tokens_per_step", tokens / steps);
+        put(report.putObject("steel"), ours)
+                .put(
+                        "all_processes_peak_mib",
+                        Math.round(median(ours, Sample::allPeaks).value()));
+        if (!theirs.isEmpty()) {
+            ObjectNode other = put(report.withObject("/baselines").putObject("transformers"), theirs);
+            Figures.put(other, "ratio", Median.ofRatios(ours, theirs, Sample::rate));
+            Figures.put(other, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peak));
+            Figures.put(other, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::allPeaks));
+        }
+        ObjectNode planned = report.putObject("plan");
+        compare(
+                planned.putObject("step_seconds"),
+                plan.at("/pace/step_seconds").asDouble(),
+                tokens / median(ours, Sample::rate).value() / steps);
+        compare(
+                planned.putObject("command_seconds"),
+                plan.at("/pace/total_seconds").asDouble()
+                        + plan.at("/pace/overhead_seconds").asDouble(),
+                median(ours, Sample::seconds).value());
+        compare(
+                planned.putObject("peak_mib"),
+                plan.at("/memory_per_worker/total").asLong() / MEBI,
+                median(ours, Sample::peak).value());
+        return report;
+    }
+
+    private static Median median(List<Sample> samples, ToDoubleFunction<Sample> figure) {
+        return Median.of(samples.stream().mapToDouble(figure).toArray());
+    }
+
+    private static ObjectNode put(ObjectNode node, List<Sample> samples) {
+        Figures.put(node, "tokens_per_second", median(samples, Sample::rate));
+        return node.put("peak_mib", Math.round(median(samples, Sample::peak).value()));
+    }
+
+    private static void compare(ObjectNode node, double planned, double measured) {
+        node.put("planned", Figures.round(planned)).put("measured", Figures.round(measured));
+        node.put("ratio", Figures.round(planned / measured));
+    }
+
+    /** Keeps the training rows for the baseline, and returns the tokens of the timed steps. */
+    private long writeRows(String shown, Path file) throws IOException {
+        List<String> lines = new ArrayList<>();
+        long tokens = 0;
+        for (String line : shown.lines().toList()) {
+            JsonNode row = JSON.readTree(line);
+            if (!row.path("held_out").asBoolean()) {
+                tokens += lines.size() < BATCH ? 0 : row.path("ids").size();
+                lines.add(line);
+            }
+        }
+        if (lines.size() != BATCH * (steps + 1)) {
+            throw new BenchFailure("the tokenizer of " + model + " needs more than " + SEQUENCE_LENGTH + " tokens for "
+                    + MAX_WORDS + " English words: measure another model");
+        }
+        Files.write(file, lines);
+        return tokens;
+    }
+
+    private Path recipe(Path folder) throws IOException {
+        SplittableRandom random = new SplittableRandom(SEED);
+        Files.writeString(folder.resolve("train.jsonl"), examples(random, BATCH * (steps + 1)));
+        Files.writeString(folder.resolve("validation.jsonl"), examples(random, MICRO_BATCH));
+        return Files.writeString(
+                folder.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: %s}
+                data:
+                  train: [{path: train.jsonl}]
+                  validation: [{path: validation.jsonl}]
+                  sequence_length: %d
+                  order: sequential
+                train:
+                  steps: %d
+                  global_batch: %d
+                  micro_batch: %d
+                  accumulate: %d
+                  precision: fp32
+                  optimizer: {lr: 1.0e-5, weight_decay: 0.0}
+                  schedule: {name: constant, warmup_steps: 0}
+                """
+                        .formatted(
+                                TextNode.valueOf(model.toAbsolutePath().toString()),
+                                SEQUENCE_LENGTH,
+                                steps + 1,
+                                BATCH,
+                                MICRO_BATCH,
+                                BATCH / MICRO_BATCH));
+    }
+
+    /** A quarter of each example is its question. */
+    private static String examples(SplittableRandom random, int count) {
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < count; i++) {
+            int words = random.nextInt(MIN_WORDS, MAX_WORDS);
+            lines.append(JSON.createObjectNode()
+                            .put("instruction", text(random, words / 4))
+                            .put("output", text(random, words - words / 4)))
+                    .append('\n');
+        }
+        return lines.toString();
+    }
+
+    private static String text(SplittableRandom random, int words) {
+        return random.ints(words, 0, WORDS.size()).mapToObj(WORDS::get).collect(Collectors.joining(" "));
+    }
+}

@@ -1,0 +1,193 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * {@code steel serve} as its clients see it: one that asks alone, of a server with one slot, and eight at once, of one with eight.
+ * Beside it programs that write the same number of tokens with the same model.
+ */
+public final class ServeBench {
+    private static final List<String> RIVALS = List.of("transformers", "llama.cpp");
+    private static final int MANY = 8;
+    private static final int PROMPT = 64;
+    private static final int QUESTION = 600;
+    private static final int QUESTIONS = 3;
+    private static final int WARM_UP = 2;
+
+    private final ModelSpec spec;
+    private final int newTokens;
+    private final int threads;
+    private final TorchBaseline baseline;
+    private final int pairs;
+    private final Consumer<String> progress;
+
+    /** @param baseline {@code bench/model_baseline.py}; null for none */
+    public ServeBench(
+            ModelSpec spec, int newTokens, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+        int longest = Math.max(QUESTION + 2, PROMPT + newTokens);
+        if (newTokens < 2 || longest > spec.maxPositions()) {
+            throw new BenchFailure("--new-tokens " + newTokens + ": give 2 to " + (spec.maxPositions() - PROMPT));
+        }
+        this.spec = spec;
+        this.newTokens = newTokens;
+        this.threads = threads;
+        this.baseline = baseline;
+        this.pairs = pairs;
+        this.progress = progress;
+    }
+
+    /**
+     * What one round found.
+     *
+     * @param first seconds until a client that is alone has a token
+     * @param one the answer of one client
+     * @param many the answers of eight clients together
+     */
+    private record Sample(double first, Answers one, Answers many) {}
+
+    /**
+     * Answers that were written side by side.
+     *
+     * @param processor seconds that processors worked for them: what other programs do meanwhile matters less to it
+     */
+    private record Answers(int tokens, double seconds, double processor) {
+        private double rate() {
+            return tokens / seconds;
+        }
+
+        private double processorMs() {
+            return 1e3 * processor / tokens;
+        }
+    }
+
+    /** Measures; both servers run to the end of all pairs. */
+    public ObjectNode run(Path folder) throws IOException {
+        Path model = UntrainedFolder.write(spec, folder);
+        List<Sample> ours = new ArrayList<>();
+        List<Double> laterLetters = new ArrayList<>();
+        Map<String, List<Sample>> theirs = new LinkedHashMap<>();
+        List<String> rivals = new ArrayList<>(RIVALS);
+        rivals.retainAll(baseline == null ? Set.of() : baseline.programs(folder));
+        try (ServerProcess alone = ServerProcess.start(model, 1, threads, folder);
+                ServerProcess shared = ServerProcess.start(model, MANY, threads, folder)) {
+            ServeClient one = client(alone, 1);
+            ServeClient many = client(shared, 2);
+            // the first requests are compiled as they run
+            for (int round = 0; round < WARM_UP; round++) {
+                one.write(1, PROMPT, newTokens);
+                many.write(MANY, PROMPT, newTokens);
+            }
+            one.letters(QUESTION);
+            for (int pair = 1; pair <= pairs; pair++) {
+                ours.add(new Sample(one.write(1, PROMPT, 1), answers(alone, one, 1), answers(shared, many, MANY)));
+                say(pair, "steel", ours);
+                for (String rival : rivals) {
+                    List<Sample> samples = theirs.computeIfAbsent(rival, name -> new ArrayList<>());
+                    samples.add(baselineSample(rival, model, folder));
+                    say(pair, rival, samples);
+                }
+                laterLetters.add(laterLetter(one));
+            }
+        }
+        ObjectNode report = JsonNodeFactory.instance.objectNode();
+        report.put("bench", "serve").put("threads", threads).put("pairs", pairs);
+        report.put("parameters", ParameterTable.of(spec).elements());
+        report.put("prompt_tokens", PROMPT).put("new_tokens", newTokens);
+        ObjectNode steel = report.putObject("steel");
+        put(steel, ours);
+        Figures.put(steel, "later_letter_share", Median.of(laterLetters));
+        theirs.forEach((name, samples) -> {
+            ObjectNode rival = report.withObject("/baselines").putObject(name);
+            put(rival, samples);
+            ratios(rival.withObject("/one_client"), ours, samples, Sample::one);
+            ratios(rival.withObject("/eight_clients"), ours, samples, Sample::many);
+        });
+        return report;
+    }
+
+    private ServeClient client(ServerProcess server, long seed) {
+        return new ServeClient(server.url(), spec.vocabSize(), UntrainedFolder.END_TOKENS, seed);
+    }
+
+    private Answers answers(ServerProcess server, ServeClient client, int texts) {
+        double before = server.processorSeconds();
+        double seconds = client.write(texts, PROMPT, newTokens);
+        return new Answers(texts * newTokens, seconds, server.processorSeconds() - before);
+    }
+
+    /** What the second to fourth letter of a question take, each, for one that the first takes. */
+    private static double laterLetter(ServeClient client) {
+        List<Double> shares = new ArrayList<>();
+        for (int question = 0; question < QUESTIONS; question++) {
+            List<Double> seconds = client.letters(QUESTION);
+            double later = seconds.subList(1, seconds.size()).stream()
+                    .mapToDouble(Double::doubleValue)
+                    .average()
+                    .orElseThrow();
+            shares.add(later / seconds.get(0));
+        }
+        return Median.of(shares).value();
+    }
+
+    private Sample baselineSample(String program, Path model, Path folder) throws IOException {
+        JsonNode seconds = baseline.generate(program, model, threads, PROMPT, newTokens, List.of(1, MANY), folder);
+        return new Sample(seconds.at("/1/first").asDouble(), answers(seconds, 1), answers(seconds, MANY));
+    }
+
+    private Answers answers(JsonNode seconds, int texts) {
+        JsonNode measured = seconds.path(Integer.toString(texts));
+        return new Answers(
+                texts * newTokens,
+                measured.path("all").asDouble(),
+                measured.path("processor").asDouble());
+    }
+
+    private void say(int pair, String who, List<Sample> samples) {
+        Sample last = samples.get(samples.size() - 1);
+        progress.accept("pair %d of %d: %s begins after %.0f ms, writes %.1f tokens/s for one client and %.1f for eight"
+                .formatted(pair, pairs, who, 1e3 * last.first, last.one.rate(), last.many.rate()));
+    }
+
+    private static void put(ObjectNode node, List<Sample> samples) {
+        Figures.put(
+                node,
+                "first_token_ms",
+                Median.of(samples.stream().map(sample -> 1e3 * sample.first).toList()));
+        put(node, "one_client", samples.stream().map(Sample::one).toList());
+        put(node, "eight_clients", samples.stream().map(Sample::many).toList());
+    }
+
+    /** More is better for us in both. */
+    private static void ratios(
+            ObjectNode node, List<Sample> ours, List<Sample> theirs, Function<Sample, Answers> whose) {
+        Figures.put(node, "ratio", Median.ofRatios(ours, theirs, sample -> whose.apply(sample)
+                .rate()));
+        Figures.put(node, "processor_ratio", Median.ofRatios(theirs, ours, sample -> whose.apply(sample)
+                .processorMs()));
+    }
+
+    private static void put(ObjectNode node, String who, List<Answers> answers) {
+        ObjectNode of = node.putObject(who);
+        Figures.put(
+                of,
+                "tokens_per_second",
+                Median.of(answers.stream().map(Answers::rate).toList()));
+        Figures.put(
+                of,
+                "processor_ms_per_token",
+                Median.of(answers.stream().map(Answers::processorMs).toList()));
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.ops.lab.bench;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.steelworks.ops.jobs.machine.WorkerJvm;
+
+/** {@code steel serve} in a process of its own, on a free port of this machine. It ends with {@link #close}, and with this process. */
+final class ServerProcess implements AutoCloseable {
+    private static final int HEAP_MB = 512;
+    private static final long END_SECONDS = 10;
+    private static final String ADDRESS = "API ";
+
+    private final Process process;
+    private final Thread atExit;
+    private final String url;
+
+    private ServerProcess(Process process, Path log) throws IOException {
+        this.process = process;
+        // Ctrl-C ends this process without a finally
+        this.atExit = new Thread(process::destroy, "end of the server");
+        Runtime.getRuntime().addShutdownHook(atExit);
+        try {
+            this.url = address(process.inputReader(StandardCharsets.UTF_8), log);
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** Starts it and waits until it answers. */
+    static ServerProcess start(Path model, int slots, int threads, Path folder) throws IOException {
+        Path log = folder.resolve("serve-" + slots + ".log");
+        List<String> command = new ArrayList<>(
+                WorkerJvm.command(HEAP_MB, WorkerJvm.machineMb(), List.of(), "org.steelworks.ops.cli.SteelMain"));
+        command.addAll(List.of("serve", model.toString(), "--host", "127.0.0.1", "--port", "0"));
+        command.addAll(List.of("--slots", Integer.toString(slots), "--threads", Integer.toString(threads)));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());
+        builder.environment().putAll(WorkerJvm.environment(threads));
+        // a key of the user's would be asked of us
+        builder.environment().remove("STEEL_API_KEY");
+        return new ServerProcess(builder.start(), log);
+    }
+
+    private static String address(BufferedReader said, Path log) throws IOException {
+        for (String line = said.readLine(); line != null; line = said.readLine()) {
+            if (line.startsWith(ADDRESS)) {
+                return line.substring(ADDRESS.length()).strip();
+            }
+        }
+        throw new BenchFailure("steel serve ended before it answered: "
+                + Files.readString(log, StandardCharsets.UTF_8).strip());
+    }
+
+    /** Such as {@code http://127.0.0.1:8000/v1}. */
+    String url() {
+        return url;
+    }
+
+    long pid() {
+        return process.pid();
+    }
+
+    /** Seconds that processors have worked for it so far. */
+    double processorSeconds() {
+        return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
+    }
+
+    @Override
+    public void close() {
+        process.destroy();
+        try {
+            if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+            }
+        } catch (InterruptedException e) {
+            process.destroyForcibly();
+            Thread.currentThread().interrupt();
+        }
+        try {
+            Runtime.getRuntime().removeShutdownHook(atExit);
+        } catch (IllegalStateException e) {
+            // this process is ending: the hook does the same once more
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Training as a user starts it, and what was planned for it.
+ *
+ * @param steel the launcher
+ */
+record SteelTraining(Path steel, int workers, int threads) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String METRICS = "metrics.jsonl";
+
+    /**
+     * A run.
+     *
+     * @param steps lines of its metrics
+     * @param process with the peaks of its workers
+     */
+    record Run(List<JsonNode> steps, ChildRun process) {
+        double firstLoss() {
+            return steps.get(0).path("loss").asDouble();
+        }
+
+        /** Of all steps but the first, which allocates. */
+        double sumOfLater(String field) {
+            return steps.stream()
+                    .skip(1)
+                    .mapToDouble(step -> step.path(field).asDouble())
+                    .sum();
+        }
+    }
+
+    /** Trains once, in a folder that is removed afterwards. */
+    Run run(Path recipe, Path folder) throws IOException {
+        Path dir = folder.resolve("run");
+        TemporaryFolder.delete(dir);
+        ChildRun child = ChildRun.of(
+                List.of(
+                        steel.toString(),
+                        "train",
+                        recipe.toString(),
+                        "--dir",
+                        dir.toString(),
+                        "--workers",
+                        Integer.toString(workers),
+                        "--threads",
+                        Integer.toString(threads)),
+                Map.of(),
+                folder,
+                folder.resolve("steel.log"));
+        List<JsonNode> steps = new ArrayList<>();
+        for (String line : Files.readAllLines(dir.resolve(METRICS), StandardCharsets.UTF_8)) {
+            steps.add(JSON.readTree(line));
+        }
+        TemporaryFolder.delete(dir);
+        return new Run(steps, child);
+    }
+
+    /** Examples as the model sees them, one JSON object a line, for a baseline to train on. */
+    String rows(Path recipe, Path folder) throws IOException {
+        return ChildRun.of(
+                        List.of(steel.toString(), "data", "show", recipe.toString(), "--json"),
+                        Map.of(),
+                        folder,
+                        folder.resolve("show.log"))
+                .output();
+    }
+
+    /** What {@code steel plan} says of a recipe. */
+    JsonNode plan(Path recipe, Path folder) throws IOException {
+        ChildRun child = ChildRun.of(
+                List.of(
+                        steel.toString(),
+                        "plan",
+                        recipe.toString(),
+                        "--json",
+                        "--workers",
+                        Integer.toString(workers),
+                        "--set",
+                        "cluster.threads_per_worker=" + threads),
+                Map.of(),
+                folder,
+                folder.resolve("plan.log"));
+        return JSON.readTree(child.output());
+    }
+}

@@ -1,0 +1,143 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.core.spec.TrainSpec;
+
+/**
+ * The PyTorch script beside which we measure. It prints one JSON object as its last line.
+ *
+ * @param python interpreter with torch and numpy
+ * @param script {@code bench/torch_baseline.py}, or one that understands the same options
+ */
+public record TorchBaseline(String python, Path script) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** Both first losses are of the same weights and rows in fp32, so only the order of sums differs. */
+    private static final double LOSS_TOLERANCE = 1e-3;
+
+    public TorchBaseline {
+        if (!Files.isReadable(script)) {
+            throw new BenchFailure("the baseline script " + script + " cannot be read: name another with --script");
+        }
+    }
+
+    /** Checks that torch is there, once, before anything is measured; returns its version. */
+    public String version(Path folder) throws IOException {
+        try {
+            return ChildRun.of(
+                            List.of(python, "-c", "import numpy, torch; print(torch.__version__)"),
+                            Map.of(),
+                            folder,
+                            folder.resolve("python.log"))
+                    .lastLine();
+        } catch (BenchFailure e) {
+            throw new BenchFailure(
+                    "the baseline needs Python with torch and numpy (pip install torch==2.7.1 numpy), and " + python
+                            + " has not: name an interpreter that has with --python; " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Training by a rival. */
+    JsonNode train(TrainBench bench, Baseline rival, Path folder) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--case", bench.precision()));
+        arguments.addAll(bench.model().arguments());
+        arguments.addAll(List.of(
+                "--processes", Integer.toString(bench.workers()),
+                "--threads", Integer.toString(bench.threads()),
+                "--steps", Integer.toString(bench.steps())));
+        arguments.addAll(device(bench.device()));
+        arguments.addAll(rival.arguments());
+        return run(arguments, rival.environment(), folder);
+    }
+
+    /** How a script is told the device; those that know the processor alone need not be. */
+    static List<String> device(String device) {
+        return device.equals(TrainSpec.Device.CPU.key()) ? List.of() : List.of("--device", device);
+    }
+
+    /** The script of that name beside this one; none beside a script of the user's. */
+    Optional<TorchBaseline> beside(String name) {
+        Path other = script.resolveSibling(name);
+        return Files.isReadable(other) ? Optional.of(new TorchBaseline(python, other)) : Optional.empty();
+    }
+
+    /** Which programs {@code bench/model_baseline.py}, which this script must be, finds in this Python. */
+    Set<String> programs(Path folder) throws IOException {
+        Set<String> programs = new LinkedHashSet<>();
+        run(List.of("--case", "known"), Map.of(), folder).path("known").forEach(name -> programs.add(name.asText()));
+        return programs;
+    }
+
+    /** Seconds until the {@code first} and until {@code all} tokens of so many texts, by their number. */
+    JsonNode generate(
+            String program, Path model, int threads, int promptTokens, int newTokens, List<Integer> texts, Path folder)
+            throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--case", program, "--model", model.toString()));
+        arguments.addAll(List.of(
+                "--threads",
+                Integer.toString(threads),
+                "--seq",
+                Integer.toString(promptTokens),
+                "--new-tokens",
+                Integer.toString(newTokens),
+                "--texts"));
+        texts.forEach(number -> arguments.add(Integer.toString(number)));
+        return run(arguments, offline(folder), folder).path("seconds");
+    }
+
+    /**
+     * SFT with transformers.
+     *
+     * @param firstLoss of our first step on the same rows
+     * @throws BenchFailure where its first loss is another
+     */
+    JsonNode tune(Path model, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
+            throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--case", "sft", "--rows", rows.toString()));
+        arguments.addAll(List.of("--model", model.toAbsolutePath().toString(), "--threads", Integer.toString(threads)));
+        arguments.addAll(List.of("--micro", Integer.toString(microBatch), "--batch", Integer.toString(batch)));
+        JsonNode measured = run(arguments, offline(folder), folder);
+        double theirLoss = measured.path("first_loss").asDouble();
+        if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {
+            throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss
+                    + " with transformers: they did not train the same, so their rates say nothing");
+        }
+        return measured;
+    }
+
+    /** Whether the interpreter starts and has transformers. This script must be {@code bench/model_baseline.py}. */
+    public boolean hasTransformers(Path folder) throws IOException {
+        try {
+            return programs(folder).contains("transformers");
+        } catch (BenchFailure noPython) {
+            return false;
+        }
+    }
+
+    /** For scripts that load models: nothing is asked of the net, and what they keep goes with the folder. */
+    static Map<String, String> offline(Path folder) {
+        return Map.of("HF_HOME", folder.resolve("hf").toString(), "HF_HUB_OFFLINE", "1", "HF_DATASETS_OFFLINE", "1");
+    }
+
+    /** A case that needs no rival. */
+    JsonNode run(List<String> arguments, Map<String, String> environment, Path folder) throws IOException {
+        List<String> command = new ArrayList<>(List.of(python, script.toString()));
+        command.addAll(arguments);
+        ChildRun child = ChildRun.of(command, environment, folder, folder.resolve("python.log"));
+        try {
+            return JSON.readTree(child.lastLine());
+        } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
+            throw new BenchFailure(script + " did not end with a line of JSON but with: " + child.lastLine(), e);
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package org.steelworks.ops.lab.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Fine-tuning on examples that fill a quarter of a row on average, each in a row of its own and several in a row, beside a loop over
+ * transformers with the same rows and the same padding. What counts is the rate of learnt tokens.
+ */
+public final class TuningBench {
+    private static final String RIVAL = "transformers";
+    private static final int ROW = 512;
+    private static final int MICRO_BATCH = 4;
+    /** Examples of a step, whether or not they share rows. */
+    private static final int EXAMPLES = 32;
+    /** Examples that a row holds on average. */
+    private static final int SHARING = 4;
+
+    private static final long SEED = 1;
+    private static final double MEBI = 1 << 20;
+
+    private final SteelTraining training;
+    private final ModelSpec spec;
+    private final int steps;
+    private final TorchBaseline baseline;
+    private final int pairs;
+    private final Consumer<String> progress;
+
+    /**
+     * @param steps timed ones; one more is made before them
+     * @param baseline {@code bench/model_baseline.py}; null for none
+     */
+    public TuningBench(
+            Path steel,
+            ModelSpec spec,
+            int threads,
+            int steps,
+            TorchBaseline baseline,
+            int pairs,
+            Consumer<String> progress) {
+        if (steps < 1) {
+            throw new BenchFailure("--steps " + steps + ": at least one is timed");
+        }
+        this.training = new SteelTraining(steel, 1, threads);
+        this.spec = spec;
+        this.steps = steps;
+        this.baseline = baseline;
+        this.pairs = pairs;
+        this.progress = progress;
+    }
+
+    /**
+     * One run.
+     *
+     * @param rate learnt tokens per second
+     * @param peak memory of the largest process, MiB
+     */
+    private record Sample(double rate, double peak) {}
+
+    /** Measures. */
+    public ObjectNode run(Path folder) throws IOException {
+        UntrainedFolder.write(spec, folder);
+        writeExamples(folder);
+        Path apart = recipe(folder, "apart", EXAMPLES / SHARING);
+        Path alone = recipe(folder, "none", EXAMPLES);
+        boolean beside = baseline != null && baseline.programs(folder).contains(RIVAL);
+        if (beside) {
+            Files.writeString(folder.resolve("rows.jsonl"), training.rows(alone, folder));
+        }
+        List<Sample> single = new ArrayList<>();
+        List<Sample> packed = new ArrayList<>();
+        List<Sample> theirs = new ArrayList<>();
+        for (int pair = 1; pair <= pairs; pair++) {
+            SteelTraining.Run run = training.run(alone, folder);
+            single.add(sample(run));
+            say(pair, "steel", single);
+            packed.add(sample(training.run(apart, folder)));
+            say(pair, "steel with packing: apart", packed);
+            if (beside) {
+                theirs.add(baselineSample(folder, run.firstLoss()));
+                say(pair, RIVAL, theirs);
+            }
+        }
+        ObjectNode report = JsonNodeFactory.instance.objectNode();
+        report.put("bench", "sft").put("threads", training.threads()).put("pairs", pairs);
+        report.put("parameters", ParameterTable.of(spec).elements());
+        report.put("row", ROW).put("examples_per_step", EXAMPLES);
+        put(report.putObject("steel"), single);
+        put(report.putObject("steel_apart"), packed);
+        Figures.put(report.withObject("/steel_apart"), "gain", Median.ofRatios(packed, single, Sample::rate));
+        plan(report.withObject("/steel"), alone, folder);
+        plan(report.withObject("/steel_apart"), apart, folder);
+        if (beside) {
+            ObjectNode rival = report.withObject("/baselines").putObject(RIVAL);
+            put(rival, theirs);
+            Figures.put(rival, "ratio", Median.ofRatios(single, theirs, Sample::rate));
+        }
+        return report;
+    }
+
+    private void plan(ObjectNode node, Path recipe, Path folder) throws IOException {
+        node.put(
+                "planned_mib",
+                Math.round(training.plan(recipe, folder)
+                                .at("/memory_per_worker/total")
+                                .asLong()
+                        / MEBI));
+    }
+
+    /** Answers of 1 to 7 sixteenths of a row: a digit is a token. */
+    private void writeExamples(Path folder) throws IOException {
+        SplittableRandom random = new SplittableRandom(SEED);
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < EXAMPLES * (steps + 1); i++) {
+            lines.append("{\"instruction\": \"").append(i).append("\", \"output\": \"");
+            random.ints(random.nextInt(ROW / 16, ROW * 7 / 16), 0, 10).forEach(lines::append);
+            lines.append("\"}\n");
+        }
+        Files.writeString(folder.resolve("examples.jsonl"), lines);
+    }
+
+    private Path recipe(Path folder, String packing, int rows) throws IOException {
+        return Files.writeString(
+                folder.resolve(packing + ".yaml"),
+                """
+                kind: sft
+                model: {init: model}
+                data: {train: [{path: examples.jsonl}], sequence_length: %d, packing: %s, order: sequential}
+                train:
+                  steps: %d
+                  global_batch: %d
+                  micro_batch: %d
+                  precision: fp32
+                  validate_every: 0
+                  optimizer: {lr: 1.0e-5, weight_decay: 0.0}
+                  schedule: {name: constant, warmup_steps: 0}
+                checkpoint: {every_steps: 1000000, keep: 1}
+                """
+                        .formatted(ROW, packing, steps + 1, rows, MICRO_BATCH));
+    }
+
+    private static Sample sample(SteelTraining.Run run) {
+        return new Sample(
+                run.sumOfLater("learnt_tokens") / run.sumOfLater("seconds"),
+                Math.round(run.process().largestPeak() / MEBI));
+    }
+
+    private Sample baselineSample(Path folder, double firstLoss) throws IOException {
+        JsonNode measured = baseline.tune(
+                folder.resolve("model"),
+                folder.resolve("rows.jsonl"),
+                training.threads(),
+                MICRO_BATCH,
+                EXAMPLES,
+                firstLoss,
+                folder);
+        return new Sample(
+                measured.path("learnt_tokens_per_second").asDouble(),
+                measured.path("peak_rss_mb").asDouble());
+    }
+
+    private void say(int pair, String who, List<Sample> samples) {
+        progress.accept("pair %d of %d: %s learns %.1f tokens/s"
+                .formatted(pair, pairs, who, samples.get(samples.size() - 1).rate));
+    }
+
+    private static void put(ObjectNode node, List<Sample> samples) {
+        Figures.put(
+                node,
+                "learnt_tokens_per_second",
+                Median.of(samples.stream().map(Sample::rate).toList()));
+        node.put("peak_mib", samples.stream().mapToDouble(Sample::peak).max().orElseThrow());
+    }
+}

@@ -1,0 +1,49 @@
+package org.steelworks.ops.lab.bench;
+
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.DType;
+
+/** A model as training begins with it, in a folder that other programs load too: how fast it is does not depend on its weights. */
+final class UntrainedFolder {
+    static final long SEED = 1;
+    /** Of the tokenizer that lies with it. */
+    static final List<Integer> END_TOKENS = List.of(4093, 4095);
+
+    private UntrainedFolder() {}
+
+    /** Writes {@code folder/model} with the quickstart's tokenizer. */
+    static Path write(ModelSpec spec, Path folder) throws IOException {
+        Path words = Files.createDirectories(folder.resolve("tokenizer"));
+        for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
+            String resource = "/quickstart/tokenizer/" + file;
+            try (InputStream in = UntrainedFolder.class.getResourceAsStream(resource)) {
+                if (in == null) {
+                    throw new FileNotFoundException(
+                            "resource " + resource + " is missing from this build: build it again");
+                }
+                Files.copy(in, words.resolve(file));
+            }
+        }
+        ModelCard card = new ModelCard("A model to measure with", List.of("no text at all"), List.of());
+        ModelExport.Settings settings =
+                new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, words, card);
+        return new ModelExport(settings)
+                .export(
+                        spec,
+                        (parameter, first, out) -> {
+                            ParameterInit.fill(parameter, SEED, first, out.asFloatBuffer());
+                            out.position(out.limit());
+                        },
+                        folder.resolve("model"))
+                .folder();
+    }
+}

@@ -1,0 +1,182 @@
+package org.steelworks.ops.lab.drill;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * What a campaign found, for programs and as a page for people.
+ *
+ * @param meanSeconds between faults, as asked for
+ * @param processor seconds that the lab's processes had a processor meanwhile
+ * @param hash of the run's state at its end
+ * @param calmHash of a run that nothing happened to
+ * @param sameLedger whether their ledgers are equal, byte by byte
+ */
+public record CampaignReport(
+        long seed,
+        double meanSeconds,
+        long steps,
+        List<Observed> faults,
+        TimeBudget time,
+        Map<ProcessorUse, Double> processor,
+        String hash,
+        String calmHash,
+        boolean sameLedger) {
+    private static final double[] BARS = {0.5, 1, 2, 3, 5, 8, 15, 30, 60, Double.POSITIVE_INFINITY};
+
+    /** Whether the run has the bits of the calm one. */
+    public boolean exact() {
+        return hash.equals(calmHash) && sameLedger;
+    }
+
+    /** Writes {@code campaign.json} and {@code campaign.html}. */
+    public void write(Path folder) throws IOException {
+        Files.writeString(folder.resolve("campaign.json"), json().toPrettyString() + "\n");
+        Files.writeString(folder.resolve("campaign.html"), page());
+    }
+
+    /** The report as JSON. */
+    public ObjectNode json() {
+        ObjectNode root = JsonNodeFactory.instance.objectNode();
+        root.put("seed", seed).put("mtbf_seconds", meanSeconds).put("seconds", round(time.seconds()));
+        root.put("steps", steps).put("effective_time", round(time.effective()));
+        ObjectNode went = root.putObject("time_seconds").put("useful", round(time.useful()));
+        went.put("slower", round(time.slower())).put("stalled", round(time.stalled()));
+        ObjectNode uses = root.putObject("processor_seconds");
+        processor.forEach((use, seconds) -> uses.put(use.key(), round(seconds)));
+        root.put("hash", hash).put("calm_hash", calmHash);
+        root.put("same_ledger", sameLedger).put("exact", exact());
+        put(root.putObject("recovery_seconds"), Recoveries.of(faults));
+        ObjectNode kinds = root.putObject("recovery_seconds_by_kind");
+        Recoveries.byKind(faults).forEach(one -> put(kinds.putObject(one.kind().key()), one.recoveries()));
+        ArrayNode list = root.putArray("faults");
+        for (Observed one : faults) {
+            ObjectNode node = list.addObject().put("at", round(one.beganSeconds()));
+            node.put("kind", one.fault().kind().key())
+                    .put("machine", one.fault().machine());
+            node.put("workers", one.fault().workers())
+                    .put("lasts", round(one.fault().lastsSeconds()));
+            node.put("step", one.step())
+                    .put("promised_seconds", one.fault().kind().promisedSeconds());
+            node.put("next_step_seconds", round(one.recoverySeconds())).put("kept", one.kept());
+            node.put("note", one.note());
+        }
+        return root;
+    }
+
+    private static void put(ObjectNode node, Recoveries recoveries) {
+        node.put("count", recoveries.done())
+                .put("p50", round(recoveries.median()))
+                .put("p99", round(recoveries.p99()));
+    }
+
+    private static Double round(double value) {
+        return Double.isNaN(value) ? null : (Double) (Math.round(value * 1000) / 1000.0);
+    }
+
+    private String page() {
+        Recoveries all = Recoveries.of(faults);
+        StringBuilder out = new StringBuilder(
+                "<!doctype html><html lang=en><meta charset=utf-8>"
+                        + "<meta name=viewport content='width=device-width,initial-scale=1'><title>Drill campaign</title><style>"
+                        + "body{font:15px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:60rem;padding:0 1rem}"
+                        + "table{border-collapse:collapse;width:100%}td,th{text-align:left;padding:.3rem .6rem;border-bottom:1px solid #ddd}"
+                        + ".n{text-align:right}.bar{background:#1f5fb8;height:1rem}.bad{color:#b3261e}.good{color:#0a7040}</style>");
+        out.append("<h1>Drill campaign</h1><p>")
+                .append(format(
+                        "Seed %d, a fault every %.0f s on average for %.0f s, %d steps.",
+                        seed, meanSeconds, time.seconds(), steps));
+        out.append(
+                exact()
+                        ? "<p class=good>Weights, moments and step ledger are those of a run that nothing happened to: <code>"
+                                + hash + "</code>."
+                        : "<p class=bad>The run differs from one that nothing happened to: <code>" + hash
+                                + "</code> and <code>" + calmHash + "</code>.");
+        out.append(format(
+                "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s, 99 of 100 within %.2f s.",
+                100 * time.effective(), all.median(), all.p99()));
+        profile(out);
+        histogram(out, Recoveries.seconds(faults));
+        out.append(
+                "<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>99 of 100<th class=n>promised");
+        for (Recoveries.OfKind one : Recoveries.byKind(faults)) {
+            out.append(format(
+                    "<tr><td>%s<td class=n>%d<td class=n>%.2f s<td class=n>%.2f s<td class=n>%.0f s",
+                    one.kind().key().replace('_', ' '),
+                    one.recoveries().done(),
+                    one.recoveries().median(),
+                    one.recoveries().p99(),
+                    one.kind().promisedSeconds()));
+        }
+        out.append("</table>");
+        out.append("<h2>Faults</h2><table><tr><th class=n>at<th>fault<th class=n>machine<th class=n>step"
+                + "<th class=n>next step after<th class=n>promised<th>");
+        for (Observed one : faults) {
+            out.append(format(
+                    "<tr><td class=n>%.1f s<td>%s%s<td class=n>%s<td class=n>%d",
+                    one.beganSeconds(),
+                    one.fault().kind().key().replace('_', ' '),
+                    one.fault().workers() > 0 ? " to " + one.fault().workers() : "",
+                    one.fault().machine() == 0
+                            ? ""
+                            : Integer.toString(one.fault().machine()),
+                    one.step()));
+            out.append(
+                    Double.isNaN(one.recoverySeconds())
+                            ? "<td class=n>–"
+                            : format("<td class='n %s'>%.2f s", one.kept() ? "good" : "bad", one.recoverySeconds()));
+            out.append(format("<td class=n>%.0f s<td>%s", one.fault().kind().promisedSeconds(), one.note()));
+        }
+        return out.append("</table></html>\n").toString();
+    }
+
+    private void profile(StringBuilder out) {
+        out.append("<h2>Where the time went</h2><table>");
+        share(out, "steps, as long as calm ones", time.useful(), time.seconds());
+        share(out, "steps, beyond that", time.slower(), time.seconds());
+        share(out, "no step under way", time.stalled(), time.seconds());
+        out.append("</table><h2>What had the processors</h2><table>");
+        double all =
+                processor.values().stream().mapToDouble(Double::doubleValue).sum();
+        processor.forEach((use, seconds) -> share(out, use.words(), seconds, all));
+        out.append("</table>");
+    }
+
+    private static void share(StringBuilder out, String what, double seconds, double all) {
+        out.append(format(
+                "<tr><td style=width:14rem>%s<td class=n style=width:4rem>%.0f s<td><div class=bar style=width:%.0f%%></div>",
+                what, seconds, all > 0 ? 100 * seconds / all : 0));
+    }
+
+    private static void histogram(StringBuilder out, List<Double> recoveries) {
+        out.append("<h2>Until the next step</h2><table>");
+        double from = 0;
+        for (double to : BARS) {
+            double low = from;
+            long count = recoveries.stream()
+                    .filter(seconds -> seconds > low && seconds <= to)
+                    .count();
+            String label = Double.isInfinite(to) ? "over " + text(from) : text(from) + " to " + text(to);
+            out.append(format(
+                    "<tr><td class=n style=width:9rem>%s s<td class=n style=width:3rem>%d<td><div class=bar style=width:%d%%></div>",
+                    label, count, recoveries.isEmpty() ? 0 : 100 * count / recoveries.size()));
+            from = to;
+        }
+        out.append("</table>");
+    }
+
+    private static String text(double seconds) {
+        return seconds == Math.rint(seconds) ? Long.toString((long) seconds) : Double.toString(seconds);
+    }
+
+    private static String format(String text, Object... values) {
+        return String.format(Locale.ROOT, text, values);
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.ops.lab.drill;
+
+import java.io.IOException;
+
+/** Something broken on purpose that is mended once: when it is closed, or when this process is told to end before. Any thread. */
+public final class Damage implements AutoCloseable {
+    /** Breaks or mends. */
+    @FunctionalInterface
+    public interface Act {
+        void run() throws IOException;
+    }
+
+    private final Act mend;
+    private final String byHand;
+    private final Thread atExit = new Thread(this::mendAtExit, "steel-drill-mend");
+    private boolean broken;
+
+    private Damage(Act mend, String byHand) {
+        this.mend = mend;
+        this.byHand = byHand;
+    }
+
+    /**
+     * Breaks it.
+     *
+     * @param harm does all or nothing
+     * @param byHand what a person has to do where mending fails
+     */
+    public static Damage of(Act harm, Act mend, String byHand) throws IOException {
+        Damage damage = new Damage(mend, byHand);
+        damage.begin(harm);
+        return damage;
+    }
+
+    private synchronized void begin(Act harm) throws IOException {
+        Runtime.getRuntime().addShutdownHook(atExit);
+        harm.run();
+        broken = true;
+    }
+
+    private void mendAtExit() {
+        try {
+            close();
+        } catch (IOException e) {
+            System.err.println("steel: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        if (!broken) {
+            return;
+        }
+        broken = false;
+        try {
+            mend.run();
+        } catch (IOException e) {
+            throw new IOException("the drill was not undone (" + e.getMessage() + "): " + byHand, e);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package org.steelworks.ops.lab.drill;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Faults at random moments, of random kinds, at random machines: the same for the same seed. */
+public final class FaultPlan {
+    /** After each other, so that every number is followed by a larger and a smaller one. */
+    private static final int[] WORKERS = {4, 2, 3, 1};
+
+    /** Seconds between two losses of a burst. */
+    private static final int[] BURST_GAPS = {2, 4, 8, 12};
+    /** One in this many losses of a worker machine starts a burst. */
+    private static final int BURST_ONE_IN = 3;
+    /** A burst lasts this long after its last loss: by default the cluster removes a silent machine after about 14 s. */
+    private static final double BURST_TAIL_SECONDS = 18;
+    /** Machines that can have the jobs, where several can. */
+    private static final int SHARED_CONTROLS = 3;
+
+    private FaultPlan() {}
+
+    /**
+     * Makes a plan: the times between faults are exponentially distributed. Some losses of a worker machine start a burst, in which all
+     * worker machines are killed or cut off 2, 4, 8 or 12 s apart.
+     *
+     * @param meanSeconds between two faults
+     * @param machines of the lab, the first of which has the jobs
+     */
+    public static List<Fault> of(long seed, double meanSeconds, double seconds, int machines) {
+        return of(seed, meanSeconds, seconds, machines, machines, false);
+    }
+
+    /**
+     * The same.
+     *
+     * @param workers most that the run is to have
+     * @param shared whether several machines can have the jobs, which are in a database: all of them may be lost then, and it too
+     */
+    public static List<Fault> of(
+            long seed, double meanSeconds, double seconds, int machines, int workers, boolean shared) {
+        SplittableRandom random = new SplittableRandom(seed);
+        List<Fault> faults = new ArrayList<>();
+        int scales = 0;
+        for (double at = next(random, meanSeconds); at < seconds; at += next(random, meanSeconds)) {
+            FaultKind kind = kind(random, shared);
+            int machine = shared ? 1 + random.nextInt(machines) : 2 + random.nextInt(Math.max(1, machines - 1));
+            double lasts = 2 + 8 * random.nextDouble();
+            faults.add(
+                    switch (kind) {
+                        case KILL_WORKER -> new Fault(at, kind, 1 + random.nextInt(machines), 0, 0);
+                        case HANG_WORKER -> new Fault(at, kind, 1 + random.nextInt(machines), lasts, 0);
+                        case KILL_CONTROL -> new Fault(at, kind, 1, lasts, 0);
+                        case SCALE -> new Fault(at, kind, 0, 0, Math.min(workers, WORKERS[scales++ % WORKERS.length]));
+                        case STOP_DATABASE -> new Fault(at, kind, 0, lasts, 0);
+                        case KILL_MACHINE, CUT_MACHINE, SLOW_MACHINE -> new Fault(at, kind, machine, lasts, 0);
+                    });
+        }
+        return withBursts(faults, shared ? SHARED_CONTROLS + 1 : 2, machines, random);
+    }
+
+    /** A burst replaces as many of the following faults as it adds, so the mean time between faults stays as asked. */
+    private static List<Fault> withBursts(List<Fault> single, int firstMachine, int machines, SplittableRandom random) {
+        int size = machines - firstMachine + 1;
+        List<Fault> faults = new ArrayList<>();
+        double burstEnd = 0;
+        int next = 0;
+        while (next < single.size()) {
+            Fault fault = single.get(next);
+            boolean fits = size > 1 && next + size <= single.size() && fault.atSeconds() >= burstEnd;
+            boolean loss = fault.kind() == FaultKind.KILL_MACHINE || fault.kind() == FaultKind.CUT_MACHINE;
+            if (fits && loss && random.nextInt(BURST_ONE_IN) == 0) {
+                int gap = BURST_GAPS[random.nextInt(BURST_GAPS.length)];
+                burstEnd = fault.atSeconds() + (size - 1) * gap + BURST_TAIL_SECONDS;
+                for (int i = 0; i < size; i++) {
+                    double at = fault.atSeconds() + i * gap;
+                    FaultKind kind = random.nextBoolean() ? FaultKind.KILL_MACHINE : FaultKind.CUT_MACHINE;
+                    faults.add(new Fault(at, kind, firstMachine + (fault.machine() + i) % size, burstEnd - at, 0));
+                }
+                next += size;
+            } else {
+                faults.add(fault);
+                next++;
+            }
+        }
+        faults.sort(Comparator.comparingDouble(Fault::atSeconds));
+        return faults;
+    }
+
+    private static double next(SplittableRandom random, double meanSeconds) {
+        return -meanSeconds * StrictMath.log(1 - random.nextDouble());
+    }
+
+    private static FaultKind kind(SplittableRandom random, boolean shared) {
+        List<FaultKind> kinds = Arrays.stream(FaultKind.values())
+                .filter(kind -> shared || kind != FaultKind.STOP_DATABASE)
+                .toList();
+        int drawn = random.nextInt(kinds.stream().mapToInt(FaultKind::weight).sum());
+        for (FaultKind kind : kinds) {
+            drawn -= kind.weight();
+            if (drawn < 0) {
+                return kind;
+            }
+        }
+        throw new IllegalStateException("weights do not add up");
+    }
+}

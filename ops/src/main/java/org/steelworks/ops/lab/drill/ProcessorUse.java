@@ -1,0 +1,44 @@
+package org.steelworks.ops.lab.drill;
+
+import java.util.List;
+import java.util.Locale;
+
+/** What a thread of a node or worker has the processor for, told by its name. */
+public enum ProcessorUse {
+    KERNELS("kernels", "steel-device", "steel-reduce"),
+    /** A shared media driver's thread has the name of its folder. */
+    DATA_PLANE("data plane", "steel-agent", "feed-", "/", "driver-", "sender", "receiver"),
+    COMPILERS("JVM compilers", "C1 Compiler", "C2 Compiler"),
+    /** The main thread ends once a process is up. */
+    START("start of processes", "java"),
+    ACTORS("actors", "steel-pekko", "steel-worker"),
+    OTHER("other");
+
+    private final String words;
+    private final List<String> prefixes;
+
+    ProcessorUse(String words, String... prefixes) {
+        this.words = words;
+        this.prefixes = List.of(prefixes);
+    }
+
+    /** @param thread its name, of which Linux keeps 15 characters */
+    static ProcessorUse of(String thread) {
+        for (ProcessorUse use : values()) {
+            if (use.prefixes.stream().anyMatch(thread::startsWith)) {
+                return use;
+            }
+        }
+        return OTHER;
+    }
+
+    /** For people. */
+    String words() {
+        return words;
+    }
+
+    /** The word in reports. */
+    String key() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,102 @@
+package org.steelworks.ops.node.access;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.upload.UploadSettings;
+import org.steelworks.ops.jobs.upload.UploadStore;
+
+/** Works out what a token below the role admin may use on this node. Thread-safe. */
+public final class Access {
+    /** They expose the environment and the memory of the node's processes. */
+    private static final List<Path> SYSTEM = List.of(Path.of("/proc"), Path.of("/sys"), Path.of("/dev"));
+
+    private final AccessSettings settings;
+    private final HubSettings hub;
+
+    public Access(AccessSettings settings, HubSettings hub) {
+        this.settings = settings;
+        this.hub = hub;
+    }
+
+    /**
+     * What a token may use now. Blocks on the disk.
+     *
+     * @param jobs all jobs of the cluster
+     */
+    public TokenAccess of(JobOwner token, List<JobView> jobs) {
+        List<Path> anchors = new ArrayList<>(settings.writeRoots());
+        anchors.add(settings.jobsDir());
+        Set<Path> own = jobFolders(jobs.stream().filter(token::owns), anchors);
+        Set<Path> others = jobFolders(jobs.stream().filter(job -> !token.owns(job)), anchors);
+        Set<Path> readable = readableFolders(token, own);
+        Set<Path> writable = withTargets(settings.writeRoots());
+        writable.addAll(own);
+        return new TokenAccess(
+                token.name(),
+                settings,
+                hub,
+                new ReadAccess(token.name(), new PathRule(readable, closed(settings.readRoots()))),
+                new WriteAccess(token.name(), new PathRule(writable, closed(List.of())), own, others));
+    }
+
+    /** Everything that a token may read in place. */
+    private Set<Path> readableFolders(JobOwner token, Set<Path> ownJobs) {
+        Set<Path> folders = withTargets(settings.readRoots());
+        folders.addAll(ownJobs);
+        folders.addAll(withTargets(List.of(UploadStore.folderOf(settings.jobsDir(), token.token()))));
+        return folders;
+    }
+
+    /** @param listed roots; they open the folder of all jobs and the hub cache only by naming them exactly */
+    private Set<Path> closed(List<Path> listed) {
+        List<Path> closed = new ArrayList<>(List.of(settings.jobsDir(), hub.cache()));
+        closed.removeAll(listed);
+        closed.add(settings.jobsDir().resolve(UploadSettings.FOLDER));
+        closed.addAll(SYSTEM);
+        closed.addAll(settings.secrets());
+        closed.addAll(hub.tokenFiles());
+        closed.add(settings.nodeDir());
+        String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
+        closed.add(Path.of(config, "steel").toAbsolutePath().normalize());
+        return withTargets(closed);
+    }
+
+    /** Folders that the administrator chose, each as it is written and with its links resolved. */
+    private static Set<Path> withTargets(Collection<Path> folders) {
+        Set<Path> both = new HashSet<>(folders);
+        folders.forEach(folder -> Links.resolve(folder).ifPresent(both::add));
+        return both;
+    }
+
+    /** Only the links above an anchor are resolved: replacing a job's folder by a link must not open the link's target. */
+    private static Set<Path> jobFolders(Stream<JobView> jobs, List<Path> anchors) {
+        List<Path> written = jobs.map(job -> Path.of(job.dir())).toList();
+        Set<Path> folders = new HashSet<>(written);
+        for (Path anchor : anchors) {
+            Path target = Links.resolve(anchor).orElse(anchor);
+            written.stream()
+                    .filter(folder -> folder.startsWith(anchor))
+                    .forEach(folder -> folders.add(target.resolve(anchor.relativize(folder))));
+        }
+        return folders;
+    }
+
+    /** Refuses a priority above the cap. */
+    public void requirePriority(JobOwner token, int priority) {
+        if (priority > settings.maxPriority()) {
+            throw new AccessRefused(
+                    AccessRefused.Kind.FORBIDDEN,
+                    "the token '" + token.name() + "' may give a priority of at most " + settings.maxPriority()
+                            + ", not " + priority,
+                    "Give a lower priority, or ask an administrator to raise " + AccessSettings.MAX_PRIORITY);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package org.steelworks.ops.node.access;
+
+/** A token's request is refused. The message quotes no file, and does not say whether a forbidden path exists. */
+public final class AccessRefused extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    /** Why. */
+    public enum Kind {
+        /** The token may not do it. The hint names the setting that would allow it. */
+        FORBIDDEN,
+        /** A file that the token may read is missing, so what it names cannot be checked. */
+        MISSING,
+        /** A recipe, or a file that the token may read, is not valid. */
+        INVALID
+    }
+
+    private final Kind kind;
+    private final String hint;
+
+    AccessRefused(Kind kind, String detail, String hint) {
+        super(detail);
+        this.kind = kind;
+        this.hint = hint;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** What to do. */
+    public String hint() {
+        return hint;
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.ops.node.access;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigValue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.steelworks.core.hub.HubName;
+
+/**
+ * The settings of {@code steel.access}, and where the node keeps what they must not expose. All paths are absolute and normalized.
+ *
+ * @param rewardCommands whole command lines
+ * @param hubModels {@code owner/name} or {@code owner/*}
+ * @param nodeDir the node's folder; for a joined node, the one with its keys, which contains {@code steel.node.dir}
+ * @param secrets the node's key, password and configuration files
+ */
+public record AccessSettings(
+        List<Path> readRoots,
+        List<Path> writeRoots,
+        List<List<String>> rewardCommands,
+        List<String> hubModels,
+        int maxPriority,
+        Path nodeDir,
+        Path jobsDir,
+        Set<Path> secrets) {
+    static final String READ_ROOTS = "steel.access.read-roots";
+    static final String WRITE_ROOTS = "steel.access.write-roots";
+    static final String REWARD_COMMANDS = "steel.access.reward-commands";
+    static final String HUB_MODELS = "steel.access.hub-models";
+    static final String MAX_PRIORITY = "steel.access.max-priority";
+
+    private static final Pattern SECRET_FILE = Pattern.compile(".*(-file|-store)");
+
+    /**
+     * Reads the settings.
+     *
+     * @throws IllegalArgumentException naming the key, its value and what to do
+     */
+    public static AccessSettings from(Config config, Path nodeDir, Path jobsDir) {
+        Path node = absolute(nodeDir.toString());
+        String keys = config.getString("steel.cluster.tls.key-store");
+        boolean joined =
+                !keys.isEmpty() && node.endsWith("state") && absolute(keys).startsWith(node.getParent());
+        return new AccessSettings(
+                roots(config, READ_ROOTS),
+                roots(config, WRITE_ROOTS),
+                commands(config),
+                hubModels(config),
+                config.getInt(MAX_PRIORITY),
+                joined ? node.getParent() : node,
+                absolute(jobsDir.toString()),
+                secrets(config));
+    }
+
+    private static List<Path> roots(Config config, String key) {
+        List<Path> roots = new ArrayList<>();
+        for (String root : config.getStringList(key)) {
+            if (!root.startsWith("/")) {
+                throw new IllegalArgumentException(key + " has the relative path '" + root + "': give absolute paths");
+            }
+            roots.add(absolute(root));
+        }
+        return List.copyOf(roots);
+    }
+
+    private static List<List<String>> commands(Config config) {
+        List<List<String>> commands = new ArrayList<>();
+        for (ConfigValue command : config.getList(REWARD_COMMANDS)) {
+            try {
+                commands.add(List.copyOf(command.atKey("words").getStringList("words")));
+            } catch (ConfigException.WrongType e) {
+                throw new IllegalArgumentException(
+                        REWARD_COMMANDS + " has the entry '" + command.unwrapped()
+                                + "': write each command as a list of"
+                                + " words, such as [[\"/usr/bin/python3\", \"/opt/rewards/math.py\"]]",
+                        e);
+            }
+        }
+        return List.copyOf(commands);
+    }
+
+    private static List<String> hubModels(Config config) {
+        List<String> models = List.copyOf(config.getStringList(HUB_MODELS));
+        for (String model : models) {
+            if (HubName.parse(model.replaceFirst("/\\*$", "/any"))
+                    .filter(name -> name.revision().isEmpty())
+                    .isEmpty()) {
+                throw new IllegalArgumentException(
+                        HUB_MODELS + " has the entry '" + model + "': write \"owner/name\" or \"owner/*\"");
+            }
+        }
+        return models;
+    }
+
+    /** Files that settings name, and the files of the settings themselves, which may hold a database's password. */
+    private static Set<Path> secrets(Config config) {
+        Set<Path> secrets = new HashSet<>();
+        for (var setting : config.getConfig("steel").entrySet()) {
+            ConfigValue value = setting.getValue();
+            if (SECRET_FILE.matcher(setting.getKey()).matches()
+                    && value.unwrapped() instanceof String file
+                    && !file.isEmpty()) {
+                secrets.add(absolute(file));
+            }
+            if (value.origin().filename() != null) {
+                secrets.add(absolute(value.origin().filename()));
+            }
+        }
+        return Set.copyOf(secrets);
+    }
+
+    private static Path absolute(String path) {
+        return Path.of(path).toAbsolutePath().normalize();
+    }
+
+    boolean listsHubModel(HubName name) {
+        String repository = name.repository();
+        return hubModels.contains(repository) || hubModels.contains(repository.replaceFirst("/.*", "/*"));
+    }
+}

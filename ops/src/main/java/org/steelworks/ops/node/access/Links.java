@@ -1,0 +1,44 @@
+package org.steelworks.ops.node.access;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+
+/** Resolves symbolic links. Unlike {@link Path#toRealPath}, the result does not depend on whether the target exists. */
+final class Links {
+    /** The limit of Linux. */
+    private static final int MAX_LINKS = 40;
+
+    private Links() {}
+
+    /** Where an absolute path leads; empty if its links form a loop or cannot be read. */
+    static Optional<Path> resolve(Path path) {
+        Deque<Path> rest = new ArrayDeque<>();
+        path.forEach(rest::add);
+        Path at = path.getRoot();
+        int links = 0;
+        while (!rest.isEmpty()) {
+            Path next = at.resolve(rest.pop()).normalize();
+            if (!Files.isSymbolicLink(next)) {
+                at = next;
+            } else if (++links > MAX_LINKS) {
+                return Optional.empty();
+            } else {
+                Path target;
+                try {
+                    target = Files.readSymbolicLink(next);
+                } catch (IOException e) {
+                    return Optional.empty();
+                }
+                for (int i = target.getNameCount() - 1; i >= 0; i--) {
+                    rest.push(target.getName(i));
+                }
+                at = target.isAbsolute() ? target.getRoot() : at;
+            }
+        }
+        return Optional.of(at);
+    }
+}

@@ -1,0 +1,99 @@
+package org.steelworks.ops.node.access;
+
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.ops.node.access.AccessRefused.Kind;
+
+/** Applies a token's {@link PathRule} to the disk, with links resolved. For one request and one thread. Blocks on the disk. */
+public final class ReadAccess {
+    private static final String HINT =
+            "Use an upload or a result of this token's jobs, or ask an administrator to add the folder to "
+                    + AccessSettings.READ_ROOTS;
+
+    private final String token;
+    private final PathRule rule;
+    /** Resolved folders whose contents have passed. */
+    private final Set<Path> checked = new HashSet<>();
+
+    ReadAccess(String token, PathRule rule) {
+        this.token = token;
+        this.rule = rule;
+    }
+
+    /** The decision without the disk. It does not see links, so it is a first answer only. */
+    public PathRule rule() {
+        return rule;
+    }
+
+    /** Whether {@link #require} accepts an absolute path. A path that does not exist can be allowed. */
+    public boolean allows(Path path) {
+        return refusal(path).isEmpty();
+    }
+
+    /**
+     * Refuses a path unless the token may read it and, if it is a folder, everything in it.
+     *
+     * @param key the recipe key or request field that names it
+     * @param path absolute
+     */
+    public void require(String key, Path path) {
+        refusal(path).ifPresent(why -> {
+            throw new AccessRefused(Kind.FORBIDDEN, key + ": the token '" + token + "' may not read " + why, HINT);
+        });
+    }
+
+    /** Where a path leads, if both the path and its target are allowed. Does not look into a folder. */
+    Optional<Path> target(Path path) {
+        return rule.allows(path.normalize()) ? Links.resolve(path).filter(rule::allows) : Optional.empty();
+    }
+
+    private Optional<String> refusal(Path path) {
+        Optional<Path> target = target(path);
+        if (target.isEmpty()) {
+            return Optional.of(path.toString());
+        }
+        Set<Path> seen = new HashSet<>();
+        Deque<Path> folders = new ArrayDeque<>(List.of(target.get()));
+        while (!folders.isEmpty()) {
+            Path folder = folders.pop();
+            if (Files.isDirectory(folder) && !checked.contains(folder) && seen.add(folder)) {
+                Optional<String> why = refusedEntry(folder, folders);
+                if (why.isPresent()) {
+                    return Optional.of(path + ", because " + why.get());
+                }
+            }
+        }
+        checked.addAll(seen);
+        return Optional.empty();
+    }
+
+    private Optional<String> refusedEntry(Path folder, Deque<Path> folders) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
+            for (Path entry : entries) {
+                if (!rule.allows(entry)) {
+                    return Optional.of("it contains private files of the cluster");
+                }
+                Optional<Path> target = Files.isSymbolicLink(entry) ? target(entry) : Optional.of(entry);
+                if (target.isEmpty()) {
+                    return Optional.of("the link " + entry + " leads out of the allowed folders");
+                }
+                target.filter(Files::isDirectory).ifPresent(folders::add);
+            }
+            return Optional.empty();
+        } catch (NoSuchFileException removedByItsRun) {
+            return Optional.empty();
+        } catch (IOException | DirectoryIteratorException e) {
+            return Optional.of("the node cannot list " + folder + " to check its links");
+        }
+    }
+}

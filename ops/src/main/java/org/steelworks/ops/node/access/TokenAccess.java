@@ -1,0 +1,101 @@
+package org.steelworks.ops.node.access;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.node.access.AccessRefused.Kind;
+
+/**
+ * What one token below the role admin may use. For one request and one thread. Its methods block on the disk and the hub, and throw
+ * {@link AccessRefused}.
+ */
+public final class TokenAccess {
+    private final String token;
+    private final AccessSettings settings;
+    private final HubSettings hub;
+    private final ReadAccess reads;
+    private final WriteAccess writes;
+    private final Set<HubName> publicModels = new HashSet<>();
+
+    TokenAccess(String token, AccessSettings settings, HubSettings hub, ReadAccess reads, WriteAccess writes) {
+        this.token = token;
+        this.settings = settings;
+        this.hub = hub;
+        this.reads = reads;
+        this.writes = writes;
+    }
+
+    /** What the token may read in place. */
+    public ReadAccess reads() {
+        return reads;
+    }
+
+    WriteAccess writes() {
+        return writes;
+    }
+
+    /** The text of a recipe file, if the token may read it and it is a recipe. */
+    public String recipeText(Path file) {
+        return new RecipeAccess(this, null).text(file);
+    }
+
+    /**
+     * Checks everything that a recipe names.
+     *
+     * @param name what messages call the recipe
+     * @param folder against which relative paths are resolved
+     * @param dir the job's folder, absolute and normalized; null if the scheduler will choose it
+     * @return the folder to submit the recipe with
+     */
+    public Path requireRecipe(String text, String name, Path folder, Path dir) {
+        if (dir != null) {
+            writes.requireJobFolder(dir);
+        }
+        return new RecipeAccess(this, dir).require(text, name, folder);
+    }
+
+    void requireProgram(RecipeUse.Program program) {
+        if (!settings.rewardCommands().contains(program.written())
+                || !settings.rewardCommands().contains(program.resolved())) {
+            ArrayNode words = JsonNodeFactory.instance.arrayNode();
+            program.written().forEach(words::add);
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    program.key() + ": the token '" + token + "' may not run " + words,
+                    "Use a built-in reward, or ask an administrator to add the whole command line, with absolute paths, to "
+                            + AccessSettings.REWARD_COMMANDS);
+        }
+    }
+
+    /** The cache may hold private models, so a copy in it counts only if the hub serves the model to everyone. */
+    void requireHubModel(String key, HubName name) {
+        if (settings.listsHubModel(name) || publicModels.contains(name)) {
+            return;
+        }
+        try {
+            Hub.requirePublic(hub, name);
+            publicModels.add(name);
+        } catch (HubException e) {
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    key + ": the token '" + token + "' may use only public hub models, and " + name
+                            + " cannot be confirmed as one: " + e.reason(),
+                    "Check the name, or ask an administrator to download the model and add " + name.repository()
+                            + " to " + AccessSettings.HUB_MODELS);
+        }
+    }
+
+    /** Checks a model folder that a run recorded. It may be a snapshot in the hub cache. */
+    void requireRecordedModel(String key, Path folder) {
+        HubName.ofSnapshot(folder)
+                .filter(name -> Hub.cacheOnly(hub).folder(name).equals(folder))
+                .ifPresentOrElse(name -> requireHubModel(key, name), () -> reads.require(key, folder));
+    }
+}

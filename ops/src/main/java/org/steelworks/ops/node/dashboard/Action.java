@@ -1,0 +1,76 @@
+package org.steelworks.ops.node.dashboard;
+
+/**
+ * A button that changes something by the API. What became of it, or why nothing did, is shown beside it.
+ *
+ * @param method such as {@code POST}
+ * @param path of the API
+ * @param body JSON, or null; {@code %} in it stands for the value of the field
+ * @param label on the button
+ * @param sure question that is asked first, or null
+ * @param field label of a field for a number, or null
+ * @param value of the field at first
+ */
+record Action(String method, String path, String body, String label, String sure, String field, long value) {
+    static Action post(String path, String body, String label, String sure) {
+        return new Action("POST", path, body, label, sure, null, 0);
+    }
+
+    void render(Html html) {
+        html.open("span", "class", "action");
+        if (field != null) {
+            html.open("label").text(field + " ");
+            html.open("input", "type", "number", "value", Long.toString(value), "min", min(), "max", "1000");
+            html.close("label");
+        }
+        html.element(
+                "button",
+                label,
+                "type",
+                "button",
+                "data-method",
+                method,
+                "data-call",
+                path,
+                "data-body",
+                body,
+                "data-sure",
+                sure);
+        html.element("span", "", "class", "answer", "role", "status").close("span");
+    }
+
+    /** Workers are counted from 1, priorities may be negative. */
+    private String min() {
+        return body.contains("workers") ? "1" : "-1000";
+    }
+
+    String toHtml() {
+        Html html = new Html();
+        render(html);
+        return html.toString();
+    }
+
+    static Action restart(String worker, Words words) {
+        return post(
+                "/api/v1/workers/" + worker.replace("/", "%2F") + "/restart",
+                null,
+                words.say("action.restart"),
+                words.say("action.restart.sure", worker));
+    }
+
+    static Action drain(String node, boolean drained, Words words) {
+        return post(
+                "/api/v1/nodes/" + node + "/drain",
+                "{\"drained\":" + drained + "}",
+                words.say(drained ? "action.drain" : "action.undrain"),
+                drained ? words.say("action.drain.sure", node) : null);
+    }
+
+    static Action dismiss(String node, Words words) {
+        return post(
+                "/api/v1/nodes/" + node + "/dismiss",
+                null,
+                words.say("action.dismiss"),
+                words.say("action.dismiss.sure", node));
+    }
+}

@@ -1,0 +1,120 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.ops.jobs.files.Completions;
+
+/** What a model that learns from rewards answered in a step, with a choice of step and verdict. */
+final class AnswersSection {
+    /** Answers on the page. */
+    static final int MOST = 40;
+
+    /**
+     * What a reader wants to see.
+     *
+     * @param step 0 for the newest
+     * @param verdict empty for all
+     */
+    record Wish(long step, String verdict) {
+        private static final String STEP = "answers_of";
+        private static final String VERDICT = "verdict";
+
+        /** From a page's query; what makes no sense there is passed over. */
+        static Wish of(Map<String, String> query) {
+            String step = query.getOrDefault(STEP, "");
+            String verdict = query.getOrDefault(VERDICT, "");
+            return new Wish(
+                    step.matches("[1-9]\\d{0,17}") ? Long.parseLong(step) : 0,
+                    Stream.of(Verdict.values()).anyMatch(one -> one.key().equals(verdict)) ? verdict : "");
+        }
+    }
+
+    private final Html html;
+    private final Words words;
+    private final ComparisonSections texts;
+
+    AnswersSection(Html html, Words words) {
+        this.html = html;
+        this.words = words;
+        this.texts = new ComparisonSections(html, words);
+    }
+
+    /** Nothing where the run has no answers. */
+    void of(JobId job, Wish wish, Completions answers) {
+        if (answers.step() == 0) {
+            return;
+        }
+        filter(job, wish, answers);
+        html.open("section", "id", "answers", "data-section", "");
+        html.element("h2", words.say("answers.title", Words.count(answers.step())));
+        if (answers.shown().isEmpty()) {
+            html.element("p", words.say("answers.none"), "class", "nothing");
+        }
+        html.open("ol", "class", "questions");
+        List<Completions.Answer> shown = answers.shown();
+        for (int i = 0; i < shown.size(); ) {
+            int end = i;
+            while (end < shown.size() && shown.get(end).sample() == shown.get(i).sample()) {
+                end++;
+            }
+            prompt(shown.subList(i, end), "a" + i);
+            i = end;
+        }
+        html.close("ol").close("section");
+    }
+
+    private void prompt(List<Completions.Answer> answers, String id) {
+        html.open("li", "class", "panel");
+        texts.text(id + "-prompt", answers.get(0).prompt());
+        html.open("dl", "class", "answers");
+        for (int i = 0; i < answers.size(); i++) {
+            Completions.Answer answer = answers.get(i);
+            html.open("div").open("dt").piece(words.verdict(answer.verdict()));
+            String worth = words.say(
+                    "answers.worth",
+                    Words.number(answer.reward(), 2),
+                    Words.number(answer.advantage(), 2),
+                    Words.count(answer.tokens()));
+            html.element("span", " " + worth, "class", "note").close("dt").open("dd");
+            texts.text(id + "-" + i, answer.text());
+            html.close("dd").close("div");
+        }
+        html.close("dl").close("li");
+    }
+
+    /** No section, so that what is chosen stays while the page goes on. */
+    private void filter(JobId job, Wish wish, Completions answers) {
+        html.open("form", "class", "filter", "action", "/ui/runs/" + job + "#answers", "method", "get");
+        html.open("label").text(words.say("answers.step") + " ");
+        html.open(
+                "input",
+                "type",
+                "number",
+                "min",
+                "1",
+                "name",
+                Wish.STEP,
+                "value",
+                wish.step() == 0 ? "" : Long.toString(wish.step()),
+                "placeholder",
+                words.say("answers.newest"));
+        html.close("label").open("label").text(words.say("answers.show") + " ");
+        html.open("select", "name", Wish.VERDICT);
+        html.element("option", words.say("filter.all"), "value", "");
+        for (Verdict verdict : Verdict.values()) {
+            int count = answers.counts().getOrDefault(verdict.key(), 0);
+            html.element(
+                    "option",
+                    words.say("verdict." + verdict.key()) + " (" + count + ")",
+                    "value",
+                    verdict.key(),
+                    "selected",
+                    verdict.key().equals(wish.verdict()) ? "" : null);
+        }
+        html.close("select").close("label");
+        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+    }
+}

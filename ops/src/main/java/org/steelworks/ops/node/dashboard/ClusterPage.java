@@ -1,0 +1,47 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+
+/** Members, workers, actors and their health. */
+final class ClusterPage {
+    private final Html html;
+    private final Words words;
+
+    private ClusterPage(Html html, Words words) {
+        this.html = html;
+        this.words = words;
+    }
+
+    static String render(Language language, ClusterSnapshot snapshot, PageRequest asked) {
+        Words words = new Words(language);
+        return new Frame(language, "/ui/cluster").live(words.say("cluster.title"), html -> {
+            html.element("h1", words.say("cluster.title"));
+            new AttentionSection(html, words, snapshot).all();
+            new ClusterPage(html, words).contents(snapshot);
+            Sections sections = new Sections(html, words);
+            sections.filter(asked);
+            new MembersSection(html, words, sections).show(snapshot, asked);
+            sections.workers(snapshot.workers(), asked);
+            sections.actors(snapshot.actors(), asked);
+        });
+    }
+
+    /** The way to each table, which may be far below, and whether something in it needs a look. */
+    private void contents(ClusterSnapshot snapshot) {
+        html.open("nav", "class", "pages contents", "aria-label", words.say("cluster.title"));
+        link("members", MembersSection.withMissing(snapshot), NeedsALook::member);
+        link("workers", snapshot.workers(), NeedsALook::worker);
+        link("actors", snapshot.actors(), NeedsALook::actor);
+        html.close("nav");
+    }
+
+    private <T> void link(String section, List<T> all, Predicate<T> needsALook) {
+        html.open("span").open("a", "href", "#" + section);
+        html.text(words.say(section + ".title") + " " + Words.count(all.size()))
+                .close("a")
+                .text(" ");
+        html.piece(words.look(all.stream().filter(needsALook).count())).close("span");
+    }
+}

@@ -1,0 +1,236 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.eval.compare.ComparedTask;
+import org.steelworks.eval.compare.Comparison;
+import org.steelworks.eval.compare.Difference;
+import org.steelworks.eval.compare.Outcome;
+import org.steelworks.eval.compare.Question;
+
+/** Two evaluations beside each other: the counts of each task, and questions with both answers. */
+final class ComparisonSections {
+    /** With more tasks than these, subjects are folded away behind their groups. */
+    private static final int TASKS = 12;
+    /** Characters of an answer that are seen at once. */
+    private static final int SHORT = 400;
+
+    private static final int BEGINNING = 80;
+    private static final double RARE = 0.0001;
+    private static final Pattern HAN = Pattern.compile("\\p{IsHan}");
+
+    private final Html html;
+    private final Words words;
+
+    ComparisonSections(Html html, Words words) {
+        this.html = html;
+        this.words = words;
+    }
+
+    void tasks(Comparison comparison) {
+        html.open("section", "id", "compared", "data-section", "");
+        html.element("h2", words.say("compare.tasks"));
+        List<ComparedTask> groups =
+                comparison.tasks().stream().filter(ComparedTask::group).toList();
+        if (groups.isEmpty() || comparison.tasks().size() <= TASKS) {
+            table(comparison.tasks());
+        } else {
+            List<ComparedTask> subjects =
+                    comparison.tasks().stream().filter(task -> !task.group()).toList();
+            table(groups);
+            html.open("details", "id", "subjects").element("summary", words.say("compare.subjects", subjects.size()));
+            table(subjects);
+            html.close("details");
+        }
+        html.element("p", words.say("compare.chance"), "class", "note");
+        if (!comparison.differences().isEmpty()) {
+            html.element("p", words.say("compare.unlike", texts(comparison.differences())), "class", "reason");
+        }
+        for (Reason remark : comparison.remarks()) {
+            html.open("p", "class", "reason").piece(words.reason(remark)).close("p");
+        }
+        html.close("section");
+    }
+
+    private static String texts(List<Difference> differences) {
+        return String.join(", ", differences.stream().map(Difference::text).toList());
+    }
+
+    private void table(List<ComparedTask> tasks) {
+        Table table = new Table(
+                        html,
+                        words.say("compare.tasks"),
+                        List.of(
+                                words.say("col.task"),
+                                "#" + words.say("compare.first"),
+                                "#" + words.say("compare.second"),
+                                "#" + words.say("tile.questions"),
+                                "#" + words.say("outcome.both"),
+                                "#" + words.say("outcome.first"),
+                                "#" + words.say("outcome.second"),
+                                "#" + words.say("outcome.neither"),
+                                "#p",
+                                "!" + words.say("compare.asked")),
+                        words.say("scores.none"))
+                .labelled();
+        for (ComparedTask task : tasks) {
+            boolean counted = task.tally().questions() > 0;
+            table.row(
+                    task.name(),
+                    Sections.text(task.name()),
+                    "#" + Words.number(task.first(), 4),
+                    "#" + Words.number(task.second(), 4),
+                    "#" + count(counted, task.tally().questions()),
+                    "#" + count(counted, task.tally().both()),
+                    "#" + count(counted, task.tally().first()),
+                    "#" + count(counted, task.tally().second()),
+                    "#" + count(counted, task.tally().neither()),
+                    "#" + (counted ? Sections.text(chance(task.tally().chance())) : "–"),
+                    asked(task));
+        }
+        table.end();
+    }
+
+    private static String count(boolean counted, long count) {
+        return counted ? Words.count(count) : "–";
+    }
+
+    /** A probability; those that nobody tells apart from 0 are not given as 0. */
+    static String chance(double chance) {
+        return (chance < RARE ? "< " : "") + String.format(Locale.ROOT, "%.4f", Math.max(RARE, chance));
+    }
+
+    private String asked(ComparedTask task) {
+        List<String> parts = new ArrayList<>();
+        if (task.askedAlike()) {
+            parts.add(Sections.text(words.say("compare.alike")));
+        } else {
+            List<String> unlike = new ArrayList<>(
+                    task.differences().stream().map(Difference::text).toList());
+            if (task.otherPrompts() > 0) {
+                unlike.add(words.say("compare.prompts", Words.count(task.otherPrompts())));
+            }
+            parts.add(new Html()
+                    .element("strong", words.say("compare.otherwise", String.join(", ", unlike)))
+                    .toString());
+        }
+        task.remarks().forEach(remark -> parts.add(words.reason(remark)));
+        return String.join("; ", parts);
+    }
+
+    /** Which evaluations they are; the pieces are finished. */
+    void sides(String first, String second) {
+        html.open("section", "id", "sides", "data-section", "").open("dl", "class", "answers panel");
+        html.open("div").element("dt", words.say("compare.first")).open("dd").piece(first);
+        html.close("dd").close("div");
+        html.open("div").element("dt", words.say("compare.second")).open("dd").piece(second);
+        html.close("dd").close("div").close("dl").close("section");
+    }
+
+    /** @param from number of the first one */
+    void questions(List<Question> questions, int from) {
+        html.open("ol", "class", "questions", "start", Integer.toString(from));
+        int number = from;
+        for (Question question : questions) {
+            question(question, "q" + number++);
+        }
+        html.close("ol");
+    }
+
+    private void question(Question question, String id) {
+        html.open("li", "class", "panel").open("h3").piece(outcome(question.outcome()));
+        html.element("code", question.task()).close("h3");
+        said("p", question.text());
+        if (!question.options().isEmpty()) {
+            html.open("ul", "class", "options");
+            for (int i = 0; i < question.options().size(); i++) {
+                said("li", option(question, letter(i)));
+            }
+            html.close("ul");
+        }
+        html.open("dl", "class", "answers").open("div");
+        html.element("dt", words.say("compare.right")).open("dd");
+        text(id + "-right", option(question, question.right()));
+        html.close("dd").close("div");
+        answer(
+                id + "-first",
+                "compare.first",
+                question,
+                question.first(),
+                question.outcome().first());
+        answer(
+                id + "-second",
+                "compare.second",
+                question,
+                question.second(),
+                question.outcome().second());
+        html.close("dl").close("li");
+    }
+
+    private String outcome(Outcome outcome) {
+        String tone = outcome == Outcome.BOTH ? "good" : outcome == Outcome.NEITHER ? "bad" : "busy";
+        return new Html()
+                .element(
+                        "span",
+                        words.say("outcome." + outcome.name().toLowerCase(Locale.ROOT)),
+                        "class",
+                        "badge " + tone)
+                .toString();
+    }
+
+    private void answer(String id, String which, Question question, Question.Answer answer, boolean right) {
+        html.open("div").open("dt").text(words.say(which)).piece(words.verdict(right));
+        html.close("dt").open("dd");
+        text(id, option(question, answer.found()));
+        if (answer.drawn()) {
+            html.element("p", words.say("compare.drawn"), "class", "note");
+        } else if (!answer.rule().isEmpty()) {
+            boolean chinese = language(answer.rule()).equals(Language.ZH.tag());
+            html.open("p", "class", "note", "lang", chinese ? Language.ZH.tag() : null);
+            html.piece(chinese ? Sections.text(answer.rule()) : words.name("rule", answer.rule()))
+                    .close("p");
+        }
+        if (!answer.said().isEmpty() && !answer.said().equals(answer.found())) {
+            text(id + "-said", answer.said());
+        }
+        html.close("dd").close("div");
+    }
+
+    private static String letter(int option) {
+        return Character.toString('A' + option);
+    }
+
+    /** A letter with its option behind it, or what it is where it stands for none. */
+    private static String option(Question question, String answer) {
+        for (int i = 0; i < question.options().size(); i++) {
+            if (answer.equals(letter(i))) {
+                return answer + ". " + question.options().get(i);
+            }
+        }
+        return answer;
+    }
+
+    /** A long one is folded away behind its beginning. */
+    void text(String id, String text) {
+        if (text.length() <= SHORT) {
+            said("p", text.isEmpty() ? "–" : text);
+            return;
+        }
+        int end = text.offsetByCodePoints(0, BEGINNING);
+        html.open("details", "id", id).element("summary", text.substring(0, end) + " …", "lang", language(text));
+        said("p", text);
+        html.close("details");
+    }
+
+    private void said(String tag, String text) {
+        html.element(tag, text, "class", "said", "lang", language(text));
+    }
+
+    /** For the voice that reads it out, and the shapes of its characters. */
+    private static String language(String text) {
+        return HAN.matcher(text).find() ? Language.ZH.tag() : Language.EN.tag();
+    }
+}

@@ -1,0 +1,72 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.List;
+import org.steelworks.core.job.JobState;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.WorkerView;
+
+/** The first page: what runs, on what, and what happened lately. */
+final class OverviewPage {
+    private static final int WORKERS = 10;
+    private static final int EVENTS = 12;
+
+    private OverviewPage() {}
+
+    static String render(Language language, ClusterSnapshot snapshot, PageRequest asked) {
+        Words words = new Words(language);
+        return new Frame(language, "/").live(words.say("overview.title"), html -> {
+            html.element("h1", words.say("overview.title"));
+            new AttentionSection(html, words, snapshot).all();
+            Sections sections = new Sections(html, words);
+            tiles(html, sections, words, snapshot);
+            sections.filter(JobListSection.Wish.of(asked));
+            sections.jobs(snapshot, asked);
+            sections.glance(snapshot.workers(), WORKERS);
+            sections.events(snapshot.events(), EVENTS, true, asked);
+        });
+    }
+
+    private static void tiles(Html html, Sections sections, Words words, ClusterSnapshot snapshot) {
+        long up = snapshot.members().stream()
+                .filter(member -> member.status().equals("up") && member.reachable())
+                .count();
+        long busy = count(snapshot, WorkerView.State.RUNNING);
+        long lost = count(snapshot, WorkerView.State.LOST);
+        long running =
+                snapshot.jobs().stream().filter(job -> job.state().active()).count();
+        long queued = snapshot.jobs().stream()
+                .filter(job -> job.state() == JobState.QUEUED)
+                .count();
+        List<RunEvent> recoveries = snapshot.events().stream()
+                .filter(event -> event.recoverySeconds() != null)
+                .toList();
+        String last =
+                recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s";
+        String first = snapshot.attentions().isEmpty()
+                ? ""
+                : words.attention().sentence(snapshot.attentions().get(0)) + ". ";
+        String summary =
+                first + words.say("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
+        html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);
+        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        int missing = snapshot.missing().size();
+        sections.tile(
+                words.say("tile.members"),
+                up + " / " + (snapshot.members().size() + missing),
+                missing == 0 ? words.say("tile.members.under") : words.say("tile.members.missing", missing));
+        sections.tile(
+                words.say("tile.workers"),
+                Words.count(busy) + " / " + Words.count(snapshot.workers().size()),
+                lost == 0 ? words.say("tile.workers.under") : words.say("tile.workers.lost", lost));
+        sections.tile(words.say("tile.jobs"), Long.toString(running), words.say("tile.jobs.under", queued));
+        sections.tile(words.say("tile.recovery"), last, words.say("tile.recovery.under", recoveries.size()));
+        html.close("dl").close("section");
+    }
+
+    private static long count(ClusterSnapshot snapshot, WorkerView.State state) {
+        return snapshot.workers().stream()
+                .filter(worker -> worker.state() == state)
+                .count();
+    }
+}

@@ -1,0 +1,468 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.jobs.curves.LineChart;
+import org.steelworks.ops.jobs.curves.StepMetrics;
+import org.steelworks.ops.jobs.eval.VerifiedPart;
+import org.steelworks.ops.jobs.files.Completions;
+import org.steelworks.ops.jobs.files.Eta;
+import org.steelworks.ops.jobs.scores.ScoreCurve;
+import org.steelworks.ops.node.metrics.OperatorCounts;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.WorkerView;
+
+/** One run: how far it is, its curves, its generations and recoveries, its workers, what happened. */
+final class RunPage {
+    private static final int TURNS_SHOWN = 50;
+    private static final int TABLE_ROWS = 40;
+
+    /** What makes or marks a change of generation. */
+    private static final Set<String> TURNS = Set.of(
+            "joined",
+            "lost",
+            "expelled",
+            "generation",
+            "recovered",
+            "rollback",
+            "overdue",
+            "non_finite",
+            "differs",
+            "data_added",
+            "data_mixed",
+            "feed",
+            "chapter",
+            "ended",
+            "failed");
+
+    private final Words words;
+    private final JobView job;
+    private final ClusterSnapshot snapshot;
+    private final List<StepMetrics> points;
+    private final List<RunEvent> events;
+    private final Html html;
+    private final Sections sections;
+
+    private RunPage(
+            Words words,
+            JobView job,
+            ClusterSnapshot snapshot,
+            List<StepMetrics> points,
+            List<RunEvent> events,
+            Html html) {
+        this.words = words;
+        this.job = job;
+        this.snapshot = snapshot;
+        this.points = points;
+        this.events = events;
+        this.html = html;
+        this.sections = new Sections(html, words);
+    }
+
+    /**
+     * The page; {@code events} are the run's, newest first, {@code operators} those of a cleaning, {@code scores} those of its
+     * checkpoints, {@code answers} those that its model wrote and was rewarded for, as {@code asked} for.
+     */
+    static String render(
+            Language language,
+            JobView job,
+            ClusterSnapshot snapshot,
+            List<StepMetrics> points,
+            List<RunEvent> events,
+            List<OperatorCounts.Count> operators,
+            List<ScoreCurve> scores,
+            PageRequest asked,
+            Completions answers) {
+        Words words = new Words(language);
+        String path = "/ui/runs/" + job.id();
+        return new Frame(language, path).live(job.name(), html -> {
+            RunPage page = new RunPage(words, job, snapshot, points, events, html);
+            new AttentionSection(html, words, snapshot).of(job);
+            page.head();
+            if (RunKind.of(job.kind()) == RunKind.PIPELINE) {
+                page.sections.stages(snapshot, job);
+                page.sections.events(events, Page.ROWS, false, asked);
+                return;
+            }
+            if (!job.trains()) {
+                page.cleaning();
+                page.operators(operators);
+                page.sections.events(events, Page.ROWS, false, asked);
+                return;
+            }
+            page.tiles();
+            page.charts(scores);
+            new AnswersSection(html, words).of(job.id(), AnswersSection.Wish.of(asked.query()), answers);
+            page.timeline();
+            List<WorkerView> workers = snapshot.workers().stream()
+                    .filter(worker -> job.id().value().equals(worker.job()))
+                    .toList();
+            page.sections.workers(workers, asked);
+            page.sections.events(events, Page.ROWS, false, asked);
+        });
+    }
+
+    /** The page of an evaluation; {@code scores} by task and metric, empty before there are any. */
+    static String evaluation(
+            Language language,
+            JobView job,
+            ClusterSnapshot snapshot,
+            List<RunEvent> events,
+            Map<String, Map<String, Double>> scores,
+            PageRequest asked) {
+        Words words = new Words(language);
+        return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
+            RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
+            new AttentionSection(html, words, snapshot).of(job);
+            page.head();
+            page.howFar("tile.questions", "tile.units.under");
+            page.scores(scores);
+            ComparisonPage.choice(html, words, job, snapshot, "");
+            page.sections.events(events, Page.ROWS, false, asked);
+        });
+    }
+
+    /** The page of a verification; {@code verdicts} so far, in the order of their steps. */
+    static String verification(
+            Language language,
+            JobView job,
+            ClusterSnapshot snapshot,
+            List<RunEvent> events,
+            List<VerifiedPart> verdicts,
+            PageRequest asked) {
+        Words words = new Words(language);
+        return new Frame(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
+            RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
+            new AttentionSection(html, words, snapshot).of(job);
+            page.head();
+            page.howFar("tile.step", "tile.step.under");
+            page.verdicts(verdicts);
+            page.sections.events(events, Page.ROWS, false, asked);
+        });
+    }
+
+    /** What is done of a job's work, and the time left. */
+    private void howFar(String what, String under) {
+        html.open("section", "id", "tiles", "data-section", "");
+        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        sections.tile(words.say(what), Words.count(job.step()), words.say(under, Words.count(job.steps())));
+        sections.tile(words.say("tile.left"), Sections.left(snapshot, job), words.say("tile.left.under"));
+        html.close("dl").close("section");
+    }
+
+    private void verdicts(List<VerifiedPart> verdicts) {
+        html.open("section", "id", "verdicts", "data-section", "");
+        html.element("h2", words.say("verdicts.title"));
+        Table table = new Table(
+                html,
+                words.say("verdicts.title"),
+                List.of(words.say("verdicts.steps"), words.say("verdicts.base"), words.say("verdicts.verdict")),
+                words.say("verdicts.none"));
+        for (VerifiedPart part : verdicts) {
+            String said = words.say(part.base() == null ? "verdicts.passed_over" : "verdicts.repeat");
+            table.row(
+                    Long.toString(part.from()),
+                    Sections.text(Words.count(part.from()) + " – " + Words.count(part.to())),
+                    Sections.text(part.base() == null ? "–" : Words.count(part.base())),
+                    part.difference() == null ? Sections.text(said) : words.reason(Reason.plain(part.difference())));
+        }
+        table.end();
+        html.close("section");
+    }
+
+    private void scores(Map<String, Map<String, Double>> scores) {
+        html.open("section", "id", "scores", "data-section", "");
+        html.element("h2", words.say("scores.title"));
+        Table table = new Table(
+                html,
+                words.say("scores.title"),
+                List.of(words.say("col.task"), words.say("col.metric"), "#" + words.say("col.score")),
+                words.say("scores.none"));
+        scores.forEach((task, metrics) -> metrics.forEach((metric, value) -> table.row(
+                task + " " + metric, Sections.text(task), Sections.text(metric), "#" + Words.number(value, 4))));
+        table.end();
+        html.close("section");
+    }
+
+    private void head() {
+        html.open("section", "id", "head", "data-section", "", "class", "head");
+        html.open("h1")
+                .text(job.name())
+                .text(" ")
+                .piece(words.badge(job.state()))
+                .close("h1");
+        html.open("p", "class", "note");
+        html.element("code", job.id().value()).text(" · " + job.kind() + " · ");
+        html.element("code", job.dir());
+        if (job.owner() != null) {
+            html.text(" · " + words.say("run.owner", job.owner().name()));
+        }
+        html.close("p");
+        if (!job.reason().isEmpty()) {
+            html.open("div", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")
+                    .piece(words.reason(job.cause()))
+                    .close("div");
+        }
+        html.open("p", "class", "actions");
+        actions();
+        html.element("a", words.say("action.log"), "href", path() + "/logs", "class", "button");
+        DownloadButton.render(html, words, job);
+        html.close("p").close("section");
+    }
+
+    private void actions() {
+        JobState state = job.state();
+        if (state == JobState.QUEUED || (state.active() && state != JobState.STOPPING)) {
+            Action.post(path() + "/stop", null, words.say("action.stop"), words.say("action.stop.sure"))
+                    .render(html);
+            if (job.trains()) {
+                number("scale", "workers", words.say("action.scale"), words.say("col.workers"), job.workers());
+            }
+            number("priority", "priority", words.say("action.priority"), words.say("col.priority"), job.priority());
+        } else if (state == JobState.STOPPED || state == JobState.FAILED) {
+            Action.post(path() + "/resume", null, words.say("action.resume"), null)
+                    .render(html);
+            if (job.trains()) {
+                Action.post(
+                                path() + "/resume",
+                                "{\"new_chapter\":true}",
+                                words.say("action.chapter"),
+                                words.say("action.chapter.sure"))
+                        .render(html);
+            }
+        }
+        if (state.ended()) {
+            new Action(
+                            "DELETE",
+                            path(),
+                            null,
+                            words.say("action.delete"),
+                            words.say("action.delete.sure", job.id().value()),
+                            null,
+                            0)
+                    .render(html);
+        }
+    }
+
+    private void number(String verb, String name, String label, String field, int value) {
+        new Action(
+                        "POST",
+                        path() + "/" + verb,
+                        "{\"" + name + "\":%}",
+                        label,
+                        null,
+                        field,
+                        name.equals("workers") ? Math.max(1, value) : value)
+                .render(html);
+    }
+
+    private String path() {
+        return "/api/v1/jobs/" + job.id();
+    }
+
+    private void tiles() {
+        StepMetrics last = points.isEmpty() ? null : points.get(points.size() - 1);
+        Double loss = job.loss() != null ? job.loss() : last == null ? null : (Double) last.loss();
+        Double rate = job.tokensPerSecond() != null
+                ? job.tokensPerSecond()
+                : last == null ? null : (Double) last.tokensPerSecond();
+        List<RunEvent> recoveries =
+                events.stream().filter(event -> event.recoverySeconds() != null).toList();
+        html.open("section", "id", "tiles", "data-section", "");
+        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        sections.tile(
+                words.say("tile.step"),
+                Words.count(job.step()),
+                words.say("tile.step.under", Words.count(job.steps())));
+        sections.tile(words.say("tile.left"), Sections.left(snapshot, job), words.say("tile.left.under"));
+        sections.tile(words.say("tile.loss"), Words.number(loss, 4), words.say("tile.loss.under"));
+        sections.tile(words.say("tile.rate"), Words.number(rate, 0), words.say("tile.rate.under"));
+        sections.tile(words.say("tile.workers"), Integer.toString(job.workers()), words.say("tile.run_workers.under"));
+        sections.tile(
+                words.say("tile.generation"), Long.toString(job.generation()), words.say("tile.generation.under"));
+        sections.tile(
+                words.say("tile.recovery"),
+                recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s",
+                words.say("tile.recovery.under", recoveries.size()));
+        sections.tile(words.say("tile.lost_steps"), Words.count(job.lostSteps()), words.say("tile.lost_steps.under"));
+        html.close("dl").close("section");
+    }
+
+    private void cleaning() {
+        JobView.Cleaning now = job.cleaning();
+        html.open("section", "id", "tiles", "data-section", "");
+        html.element("h2", words.say("overview.now"), "class", "quiet").open("dl", "class", "tiles");
+        sections.tile(
+                words.say("tile.units"),
+                Words.count(job.step()),
+                words.say("tile.units.under", Words.count(job.steps())));
+        sections.tile(
+                words.say("tile.bytes"),
+                now == null ? "–" : megabytes(now.bytesDone()),
+                words.say("tile.bytes.under", now == null ? "–" : megabytes(now.bytesTotal())));
+        sections.tile(
+                words.say("tile.left"),
+                now == null || now.secondsLeft() == null ? "–" : Eta.text(now.secondsLeft()),
+                words.say("tile.left.under"));
+        sections.tile(
+                words.say("tile.documents"),
+                now == null ? "–" : Words.count(now.documents()),
+                words.say("tile.documents.under", now == null ? "–" : Words.count(now.kept())));
+        sections.tile(
+                words.say("tile.nodes"),
+                now == null ? "–" : Integer.toString(now.nodes()),
+                words.say("tile.nodes.under"));
+        html.close("dl").close("section");
+    }
+
+    private void operators(List<OperatorCounts.Count> operators) {
+        html.open("section", "id", "operators", "data-section", "");
+        html.element("h2", words.say("operators.title"));
+        Table table = new Table(
+                html,
+                words.say("operators.caption"),
+                List.of(
+                        words.say("col.operator"),
+                        "#" + words.say("operators.in"),
+                        "#" + words.say("operators.out"),
+                        "#" + words.say("operators.dropped"),
+                        "#" + words.say("operators.changed"),
+                        "#" + words.say("operators.rate")),
+                words.say("operators.none"));
+        for (OperatorCounts.Count count : operators) {
+            boolean read = count.name().equals(OperatorCounts.READ);
+            table.row(
+                    count.name(),
+                    read ? words.say("operators.read") : Sections.text(count.name()),
+                    "#" + Words.count(count.in()),
+                    "#" + Words.count(count.out()),
+                    "#" + Words.count(count.in() - count.out()),
+                    "#" + Words.count(count.changed()),
+                    "#" + (count.seconds() <= 0 ? "–" : Words.count(Math.round(count.in() / count.seconds()))));
+        }
+        table.end();
+        html.close("section");
+    }
+
+    private static String megabytes(long bytes) {
+        return Words.number(bytes / 1e6, 1) + " MB";
+    }
+
+    private void charts(List<ScoreCurve> scores) {
+        html.open("div", "class", "charts");
+        chart("loss", words.say("chart.loss"), points, StepMetrics::loss, 4);
+        List<StepMetrics> validated = StepMetrics.validations(points);
+        if (!validated.isEmpty()) {
+            chart("validation_loss", words.say("chart.validation"), validated, StepMetrics::validationLoss, 4);
+        }
+        chart("tokens_per_second", words.say("chart.rate"), points, StepMetrics::tokensPerSecond, 0);
+        chart("lr", words.say("chart.lr"), points, StepMetrics::lr, 7);
+        chart("grad_norm", words.say("chart.grad_norm"), points, StepMetrics::gradNorm, 4);
+        for (ScoreCurve score : scores) {
+            chart("eval-" + score.task(), score.line(words.say("chart.score", score.task(), score.metric())), 4, false);
+        }
+        html.close("div");
+    }
+
+    private void chart(
+            String field, String title, List<StepMetrics> points, ToDoubleFunction<StepMetrics> value, int decimals) {
+        chart(field, new LineChart.Curve(title, points, value), decimals, true);
+    }
+
+    /** {@code steps}: whether the API has the same curve by that name, for whoever points at a step. */
+    private void chart(String field, LineChart.Curve curve, int decimals, boolean steps) {
+        String title = curve.title();
+        List<LineChart.Point> points = curve.points();
+        String id = "chart-" + field;
+        html.open("section", "id", id, "data-section", "", "class", "panel");
+        html.element("h2", title);
+        if (points.isEmpty()) {
+            html.element("p", words.say("chart.none"), "class", "nothing").close("section");
+            return;
+        }
+        List<LineChart.Mark> marks = new ArrayList<>();
+        for (RunEvent event : events) {
+            if (event.recoverySeconds() != null && event.step() != null) {
+                marks.add(new LineChart.Mark(event.step(), event.type()));
+            }
+        }
+        if (steps) {
+            html.open("figure", "data-chart", field, "data-job", job.id().value());
+            html.piece(new LineChart(curve, marks).svg());
+            html.element("figcaption", "", "class", "readout", "aria-hidden", "true");
+        } else {
+            html.open("figure").piece(new LineChart(curve, marks).svg());
+        }
+        html.close("figure");
+        html.open("details", "id", id + "-table").element("summary", words.say("chart.table"));
+        Table table =
+                new Table(html, title, List.of("#" + words.say("col.step"), "#" + title), words.say("chart.none"));
+        int stride = Math.max(1, (points.size() + TABLE_ROWS - 1) / TABLE_ROWS);
+        for (int i = points.size() - 1; i >= 0; i -= stride) {
+            LineChart.Point point = points.get(i);
+            table.row(
+                    Long.toString(point.step()),
+                    "#" + Words.count(point.step()),
+                    "#" + Words.number(point.value(), decimals));
+        }
+        table.end();
+        html.close("details").close("section");
+    }
+
+    /** Generations and what led to them, oldest first, as a list that is read from left to right. */
+    private void timeline() {
+        html.open("section", "id", "timeline", "data-section", "");
+        html.element("h2", words.say("timeline.title"));
+        List<RunEvent> turns =
+                events.stream().filter(event -> TURNS.contains(event.type())).toList();
+        if (turns.isEmpty()) {
+            html.element("p", words.say("timeline.none"), "class", "nothing");
+        } else {
+            html.open(
+                    "div",
+                    "class",
+                    "scroll",
+                    "tabindex",
+                    "0",
+                    "role",
+                    "region",
+                    "aria-label",
+                    words.say("timeline.title"));
+            html.open("ol", "class", "timeline");
+            for (int i = Math.min(turns.size(), TURNS_SHOWN) - 1; i >= 0; i--) {
+                turn(turns.get(i));
+            }
+            html.close("ol").close("div");
+        }
+        html.close("section");
+    }
+
+    private void turn(RunEvent event) {
+        html.open("li").piece(words.event(event.type()));
+        if (event.generation() != null) {
+            html.element("strong", words.say("timeline.generation", event.generation()));
+        }
+        if (event.step() != null) {
+            html.element("span", words.say("timeline.step", Words.count(event.step())));
+        }
+        if (event.worker() != null) {
+            html.element("span", event.worker());
+        }
+        if (event.recoverySeconds() != null) {
+            html.element(
+                    "span", words.say("events.recovered", Words.number(event.recoverySeconds(), 2)), "class", "fast");
+        }
+        html.open("span", "class", "when")
+                .piece(words.age(event.timeMs()))
+                .close("span")
+                .close("li");
+    }
+}

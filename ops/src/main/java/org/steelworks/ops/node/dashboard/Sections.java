@@ -1,0 +1,356 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.jobs.files.Eta;
+import org.steelworks.ops.jobs.health.ActorView;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.RunFacts;
+import org.steelworks.ops.node.status.WorkerView;
+
+/** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
+final class Sections {
+    private final Html html;
+    private final Words words;
+
+    Sections(Html html, Words words) {
+        this.html = html;
+        this.words = words;
+    }
+
+    private void open(String id, String title) {
+        html.open("section", "id", id, "data-section", "").element("h2", title);
+    }
+
+    private void close() {
+        html.close("section");
+    }
+
+    /** A page of workers, with the way to the others. */
+    void workers(List<WorkerView> all, PageRequest asked) {
+        Page<WorkerView> page = asked.cut(
+                "workers",
+                all,
+                worker -> Stream.of(worker.id(), worker.job(), Objects.toString(worker.lastFailure(), null)),
+                NeedsALook::worker);
+        open("workers", words.say("workers.title"));
+        workers(page.rows(), none(asked, "workers.none"));
+        pages(page, "workers", "workers", asked);
+        close();
+    }
+
+    /** All workers where they are few, else some that most need a look and the way to the page that has all. */
+    void glance(List<WorkerView> all, int some) {
+        boolean few = all.size() <= Page.ROWS;
+        open("workers", words.say("workers.title"));
+        workers(few ? all : neediest(all).subList(0, some), words.say("workers.none"));
+        if (!few) {
+            html.open("p", "class", "pages");
+            html.element("a", words.say("workers.all", Words.count(all.size())), "href", "/ui/cluster#workers");
+            html.close("p");
+        }
+        close();
+    }
+
+    private static List<WorkerView> neediest(List<WorkerView> all) {
+        return PageRequest.NOTHING
+                .cut("workers", all, worker -> Stream.of(worker.id()), NeedsALook::worker)
+                .rows();
+    }
+
+    /** What stands in an empty table. */
+    String none(PageRequest asked, String key) {
+        return words.say(asked.text().isEmpty() ? key : "filter.none");
+    }
+
+    private void workers(List<WorkerView> workers, String none) {
+        Table table = new Table(
+                html,
+                words.say("workers.caption"),
+                List.of(
+                        words.say("col.worker"),
+                        words.say("col.state"),
+                        "!" + words.say("col.failure"),
+                        words.say("col.device"),
+                        "#" + words.say("col.pid"),
+                        words.say("col.job"),
+                        "#" + words.say("col.step"),
+                        "#" + words.say("col.generation"),
+                        "#" + words.say("col.restarts"),
+                        words.say("col.progress"),
+                        words.say("col.action")),
+                none);
+        for (WorkerView worker : workers) {
+            table.row(
+                    worker.id(),
+                    text(worker.id()),
+                    words.badge(worker.state()),
+                    worker.lastFailure() == null ? "–" : words.reason(worker.lastFailure()),
+                    text(worker.device()),
+                    "#" + (worker.pid() == 0 ? "–" : Long.toString(worker.pid())),
+                    worker.job() == null ? "–" : jobLink(worker.job()),
+                    "#" + Words.count(worker.step()),
+                    "#" + (worker.generation() == 0 ? "–" : Long.toString(worker.generation())),
+                    "#" + worker.restarts(),
+                    words.age(worker.progressMs()),
+                    Action.restart(worker.id(), words).toHtml());
+        }
+        table.end();
+    }
+
+    /** A page of actors, with the way to the others. */
+    void actors(List<ActorView> all, PageRequest asked) {
+        Page<ActorView> page = asked.cut(
+                "actors",
+                all,
+                actor -> Stream.of(actor.role(), actor.node() + actor.path(), actor.lastFailure()),
+                NeedsALook::actor);
+        open("actors", words.say("actors.title"));
+        Table table = new Table(
+                html,
+                words.say("actors.caption"),
+                List.of(
+                        words.say("col.role"),
+                        words.say("col.state"),
+                        words.say("col.node"),
+                        "#" + words.say("col.mailbox"),
+                        "#" + words.say("col.restarts"),
+                        words.say("col.progress"),
+                        "!" + words.say("col.failure"),
+                        words.say("col.path")),
+                none(asked, "actors.none"));
+        for (ActorView actor : page.rows()) {
+            table.row(
+                    actor.node() + actor.path(),
+                    words.name("role", actor.role()),
+                    words.badge(actor.state()),
+                    text(actor.node()),
+                    "#" + Words.count(actor.mailbox()),
+                    "#" + actor.restarts(),
+                    words.age(actor.progressMs()),
+                    actor.lastFailure() == null ? "–" : words.reason(Reason.plain(actor.lastFailure())),
+                    code(actor.path()));
+        }
+        table.end();
+        pages(page, "actors", "actors", asked);
+        close();
+    }
+
+    /** Jobs that a reader wishes to see, with the way to the others. */
+    void jobs(ClusterSnapshot snapshot, PageRequest asked) {
+        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Wish.of(asked));
+        open("jobs", words.say("jobs.title"));
+        table(snapshot, page.rows(), words.say(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
+        pages(page, JobListSection.PAGE, "jobs", asked);
+        close();
+    }
+
+    /** The jobs that a pipeline has made of its stages so far. */
+    void stages(ClusterSnapshot snapshot, JobView pipeline) {
+        Path dir = Path.of(pipeline.dir());
+        open("stages", words.say("stages.title"));
+        table(
+                snapshot,
+                snapshot.jobs().stream()
+                        .filter(job -> dir.equals(Path.of(job.dir()).getParent()))
+                        .toList(),
+                words.say("stages.none"));
+        close();
+    }
+
+    private void table(ClusterSnapshot snapshot, List<JobView> jobs, String none) {
+        Table table = new Table(
+                html,
+                words.say("jobs.caption"),
+                List.of(
+                        words.say("col.job"),
+                        words.say("col.state"),
+                        "!" + words.say("col.reason"),
+                        words.say("col.done"),
+                        "#" + words.say("col.left"),
+                        "#" + words.say("col.loss"),
+                        "#" + words.say("col.rate"),
+                        "#" + words.say("col.workers"),
+                        "#" + words.say("col.priority"),
+                        words.say("col.changed")),
+                none);
+        for (JobView job : jobs) {
+            String name = job.name().equals(job.id().value())
+                    ? ""
+                    : new Html().element("div", job.name(), "class", "sub").toString();
+            table.row(
+                    job.id().value(),
+                    jobLink(job.id().value()) + name,
+                    words.badge(job.state()),
+                    words.reason(job.cause()),
+                    done(job),
+                    "#" + left(snapshot, job),
+                    "#" + Words.number(job.loss(), 4),
+                    "#" + Words.number(job.tokensPerSecond(), 0),
+                    "#" + job.workers(),
+                    "#" + job.priority(),
+                    words.age(job.changedMs()));
+        }
+        table.end();
+    }
+
+    /** Time until a job's last step at the present rate; a dash where it is not known. */
+    static String left(ClusterSnapshot snapshot, JobView job) {
+        RunFacts run = snapshot.runs().get(job.id().value());
+        Double seconds = run == null ? null : run.secondsLeft(job);
+        return seconds == null ? "–" : Eta.text(seconds);
+    }
+
+    /** The way to the other pages of a section's table; {@code key} has its page in the query. */
+    void pages(Page<?> page, String key, String section, PageRequest asked) {
+        if (page.pages() == 1) {
+            return;
+        }
+        html.open("nav", "class", "pages", "aria-label", words.say("pages.label", words.say(section + ".title")));
+        if (page.number() > 1) {
+            html.element(
+                    "a",
+                    words.say("pages.before"),
+                    "href",
+                    asked.address(key, page.number() - 1, section),
+                    "rel",
+                    "prev");
+        }
+        html.element(
+                "span", words.say("pages.here", page.number(), Words.count(page.pages()), Words.count(page.all())));
+        if (page.number() < page.pages()) {
+            html.element(
+                    "a",
+                    words.say("pages.next"),
+                    "href",
+                    asked.address(key, page.number() + 1, section),
+                    "rel",
+                    "next");
+        }
+        html.close("nav");
+    }
+
+    /** What to look for; no section, so that what is typed stays while the page goes on. */
+    void filter(JobListSection.Wish wish) {
+        find("/", words.say("filter.text"), wish.text());
+        html.open("label").text(words.say("filter.state") + " ");
+        html.open("select", "name", "state");
+        html.element("option", words.say("filter.all"), "value", "");
+        for (JobListSection.Group group : JobListSection.Group.values()) {
+            html.element(
+                    "option",
+                    words.say("filter." + group.word()),
+                    "value",
+                    group.word(),
+                    "selected",
+                    group.word().equals(wish.state()) ? "" : null);
+        }
+        html.close("select").close("label");
+        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+    }
+
+    /** A form for a text to look for, left open. */
+    private void find(String path, String label, String text) {
+        html.open("form", "class", "filter", "action", path, "method", "get", "role", "search");
+        html.open("label").text(label + " ");
+        html.open("input", "type", "search", "name", "q", "value", text, "maxlength", "100");
+        html.close("label");
+    }
+
+    /** Which nodes, workers and actors to look for. */
+    void filter(PageRequest asked) {
+        find("/ui/cluster", words.say("filter.cluster"), asked.text());
+        html.element("button", words.say("filter.go"), "type", "submit").close("form");
+    }
+
+    /** A page of {@code rows} events, newest first, with the way to the others. */
+    void events(List<RunEvent> events, int rows, boolean withJob, PageRequest asked) {
+        Page<RunEvent> page = Page.of(events, asked.page("events"), rows);
+        open("events", words.say("events.title"));
+        List<String> headings = new ArrayList<>(List.of(
+                words.say("col.time"),
+                words.say("col.event"),
+                words.say("col.worker"),
+                "#" + words.say("col.generation"),
+                "#" + words.say("col.step"),
+                "!" + words.say("col.reason")));
+        if (withJob) {
+            headings.add(1, words.say("col.job"));
+        }
+        Table table = new Table(html, words.say("events.caption"), headings, words.say("events.none"));
+        for (RunEvent event : page.rows()) {
+            List<String> cells = new ArrayList<>(List.of(
+                    words.age(event.timeMs()),
+                    words.event(event.type()),
+                    event.worker() == null ? "–" : text(event.worker()),
+                    "#" + (event.generation() == null ? "–" : event.generation().toString()),
+                    "#" + (event.step() == null ? "–" : Words.count(event.step())),
+                    reason(event)));
+            if (withJob) {
+                cells.add(1, event.job() == null ? "–" : jobLink(event.job()));
+            }
+            table.row(event.timeMs() + event.type(), cells.toArray(new String[0]));
+        }
+        table.end();
+        pages(page, "events", "events", asked);
+        close();
+    }
+
+    private String reason(RunEvent event) {
+        String reason = words.reason(event.reason());
+        return event.recoverySeconds() == null
+                ? reason
+                : text(words.say("events.recovered", Words.number(event.recoverySeconds(), 2)))
+                        + (reason.isEmpty() ? "" : " · " + reason);
+    }
+
+    /** How far a job is: a bar with its numbers in words. */
+    String done(JobView job) {
+        if (job.steps() == 0) {
+            return "–";
+        }
+        String label = Words.count(job.step()) + " / " + Words.count(job.steps());
+        return new Html()
+                .open("span", "class", "done")
+                .element(
+                        "progress",
+                        label,
+                        "max",
+                        Long.toString(job.steps()),
+                        "value",
+                        Long.toString(Math.min(job.step(), job.steps())),
+                        "aria-label",
+                        label)
+                .element("span", label)
+                .close("span")
+                .toString();
+    }
+
+    void tile(String label, String value, String under) {
+        html.open("div", "class", "tile")
+                .element("dt", label)
+                .open("dd")
+                .element("strong", value)
+                .element("span", under)
+                .close("dd")
+                .close("div");
+    }
+
+    static String text(String text) {
+        return new Html().text(text).toString();
+    }
+
+    private static String code(String text) {
+        return new Html().element("code", text).toString();
+    }
+
+    static String jobLink(String id) {
+        return new Html().element("a", id, "href", "/ui/runs/" + id).toString();
+    }
+}

@@ -1,0 +1,285 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.health.ActorView;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.AttentionWords;
+import org.steelworks.ops.node.status.WorkerView;
+
+/** Small pieces that pages share: states as colour, icon and word; times that the page turns into ages; numbers. */
+final class Words {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
+
+    private final Language language;
+
+    Words(Language language) {
+        this.language = language;
+    }
+
+    String say(String key, Object... arguments) {
+        return language.say(key, arguments);
+    }
+
+    AttentionWords attention() {
+        return language.attention();
+    }
+
+    /** A reason as a sentence, with its details behind a toggle. Text without a code is marked as English. */
+    String reason(Reason reason) {
+        Html html = new Html().piece(sentence(reason.summary()));
+        List<Reason> details = reason.allDetails();
+        if (!details.isEmpty()) {
+            html.open("details", "class", "internals")
+                    .element("summary", say("reason.details"))
+                    .open("ul");
+            details.forEach(detail -> html.open("li").piece(sentence(detail)).close("li"));
+            html.close("ul").close("details");
+        }
+        return html.toString();
+    }
+
+    private String sentence(Reason reason) {
+        String text = language.say(reason);
+        if (reason.is(ReasonCode.TEXT)) {
+            return english(text);
+        }
+        return Sections.text(
+                beginsWithArgument(reason) ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1));
+    }
+
+    /** Names and settings keep their spelling at the start of a sentence. */
+    private static boolean beginsWithArgument(Reason reason) {
+        String sentence =
+                ReasonCode.find(reason.code()).map(ReasonCode::english).orElse(null);
+        if (sentence == null || !sentence.startsWith("{0")) {
+            return sentence == null;
+        }
+        return reason.arguments().isEmpty()
+                || beginsWithArgument(reason.arguments().get(0));
+    }
+
+    /** The name of an actor's role or of an answer rule. A name without a translation is marked as English. */
+    String name(String kind, String name) {
+        String key = kind + "." + name.replace(' ', '_');
+        return language.keys().contains(key) ? Sections.text(say(key)) : english(name);
+    }
+
+    private String english(String text) {
+        return language == Language.EN || text.isEmpty()
+                ? Sections.text(text)
+                : new Html().element("span", text, "lang", "en").toString();
+    }
+
+    String badge(JobState state) {
+        return switch (state) {
+            case RUNNING -> badge("good", "▶", "job.running");
+            case SUCCEEDED -> badge("good", "✓", "job.succeeded");
+            case STARTING -> badge("busy", "◔", "job.starting");
+            case STOPPING -> badge("busy", "◑", "job.stopping");
+            case QUEUED -> badge("calm", "⋯", "job.queued");
+            case STOPPED -> badge("calm", "■", "job.stopped");
+            case FAILED -> badge("bad", "✕", "job.failed");
+        };
+    }
+
+    String badge(WorkerView.State state) {
+        return switch (state) {
+            case RUNNING -> badge("good", "▶", "worker.running");
+            case IDLE -> badge("calm", "●", "worker.idle");
+            case STARTING -> badge("busy", "◔", "worker.starting");
+            case CATCHING_UP -> badge("busy", "⇡", "worker.catching_up");
+            case LOST -> badge("bad", "✕", "worker.lost");
+            case STOPPED -> badge("bad", "■", "worker.stopped");
+            case DRAINED -> badge("calm", "⇣", "worker.drained");
+        };
+    }
+
+    /** Whether an answer is right. */
+    String verdict(boolean right) {
+        return right ? badge("good", "✓", "verdict.right") : badge("bad", "✕", "verdict.wrong");
+    }
+
+    /** What became of an answer that is rewarded. */
+    String verdict(String key) {
+        return switch (key) {
+            case "right" -> verdict(true);
+            case "wrong" -> verdict(false);
+            default -> badge("calm", "⋯", "verdict." + key);
+        };
+    }
+
+    String badge(ActorView.State state) {
+        return switch (state) {
+            case RUNNING -> badge("good", "●", "actor.running");
+            case BUSY -> badge("busy", "◔", "actor.busy");
+            case RESTARTING -> badge("bad", "↻", "actor.restarting");
+            case STOPPED -> badge("calm", "■", "actor.stopped");
+        };
+    }
+
+    /** A member's status; unreachable ones are shown as such. */
+    String member(String status, boolean reachable) {
+        if (!reachable) {
+            return badge("bad", "✕", "member.unreachable");
+        }
+        return switch (status) {
+            case "up" -> badge("good", "●", "member.up");
+            case "joining", "weaklyup" -> badge("busy", "◔", "member.joining");
+            case "down" -> badge("bad", "✕", "member.down");
+            case "lost" -> badge("bad", "✕", "member.lost");
+            case "expected" -> badge("busy", "◔", "member.expected");
+            default -> badge("busy", "◑", "member.leaving");
+        };
+    }
+
+    /** Says how many need a look; nothing where none does. */
+    String look(long count) {
+        return count == 0 ? "" : badgeOf("bad", "✕", say("cluster.look", count(count)));
+    }
+
+    /** Says that a node's program is not that of the control node. */
+    String otherBuild() {
+        return badge("busy", "◑", "node.other_build");
+    }
+
+    /** Version and build of a node's program. */
+    static String build(NodeFigures node) {
+        return node.build() == null
+                ? "–"
+                : new Html()
+                        .text(node.version() + " ")
+                        .element("code", node.build())
+                        .toString();
+    }
+
+    /** Colour, icon and word of an event; a type without words of its own is shown as it is. */
+    String event(String type) {
+        String tone =
+                switch (type) {
+                    case "lost",
+                            "rollback",
+                            "node_lost",
+                            "evaluator_lost",
+                            "verifier_lost",
+                            "step_differs",
+                            "unit_failed",
+                            "expelled",
+                            "failed",
+                            "checkpoint_failed",
+                            "non_finite",
+                            "repeating",
+                            "differs" -> "bad";
+                    case "overdue",
+                            "slow",
+                            "waiting",
+                            "chapter",
+                            "node_refused",
+                            "evaluator_refused",
+                            "passed_over",
+                            "unit_moved",
+                            "stopping",
+                            "stopped" -> "busy";
+                    case "recovered",
+                            "checkpoint",
+                            "joined",
+                            "node_joined",
+                            "evaluator_joined",
+                            "scored",
+                            "stage_ended",
+                            "ready",
+                            "data_added",
+                            "data_mixed",
+                            "ended" -> "good";
+                    default -> "calm";
+                };
+        String icon =
+                switch (tone) {
+                    case "bad" -> "✕";
+                    case "busy" -> "◔";
+                    case "good" -> "✓";
+                    default -> "●";
+                };
+        String key = "event." + type;
+        return badgeOf(tone, icon, language.keys().contains(key) ? say(key) : type);
+    }
+
+    private String badge(String tone, String icon, String key) {
+        return badgeOf(tone, icon, say(key));
+    }
+
+    private static String badgeOf(String tone, String icon, String word) {
+        return new Html()
+                .open("span", "class", "badge " + tone)
+                .element("span", icon, "class", "icon", "aria-hidden", "true")
+                .text(word)
+                .close("span")
+                .toString();
+    }
+
+    /** A moment that the page shows as an age and its tooltip as a time; a dash for 0. */
+    String age(long ms) {
+        if (ms == 0) {
+            return "–";
+        }
+        Instant at = Instant.ofEpochMilli(ms);
+        return new Html()
+                .element("time", TIME.format(at), "datetime", at.toString(), "title", TIME.format(at), "data-age", "")
+                .toString();
+    }
+
+    /** How full something is: a bar, red where there is hardly room, and the numbers in words. */
+    static String full(double share, String text) {
+        return meter(share, text, share >= 0.95 ? "bad" : share >= 0.8 ? "busy" : "good");
+    }
+
+    /** How busy something is, which is no fault: a bar, and the numbers in words. */
+    static String busy(double share, String text) {
+        return meter(share, text, "good");
+    }
+
+    private static String meter(double share, String text, String tone) {
+        return new Html()
+                .open("span", "class", "done " + tone)
+                .element(
+                        "progress",
+                        text,
+                        "max",
+                        "100",
+                        "value",
+                        Long.toString(Math.round(100 * share)),
+                        "aria-label",
+                        text)
+                .element("span", text)
+                .close("span")
+                .toString();
+    }
+
+    /** Such as {@code 1.5 TB}. */
+    static String bytes(long bytes) {
+        return bytes >= 1_000_000_000_000L
+                ? number(bytes / 1e12, 1) + " TB"
+                : bytes >= 100_000_000_000L
+                        ? number(bytes / 1e9, 0) + " GB"
+                        : bytes >= 1_000_000_000L ? number(bytes / 1e9, 1) + " GB" : number(bytes / 1e6, 0) + " MB";
+    }
+
+    /** A number with thin groups, such as 1 070 000. */
+    static String count(long value) {
+        return String.format(Locale.ROOT, "%,d", value).replace(',', '\u202f');
+    }
+
+    /** A number with so many decimals, and thin groups; a dash for null and what is not finite. */
+    static String number(Double value, int decimals) {
+        return value == null || !Double.isFinite(value)
+                ? "–"
+                : String.format(Locale.ROOT, "%,." + decimals + "f", value).replace(',', '\u202f');
+    }
+}

@@ -1,0 +1,114 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Clock;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Who asked this node to change something, and what it answered: a line of JSON each in {@code audit.jsonl}. A file that has grown too
+ * large becomes {@code audit.1.jsonl}, and that one {@code audit.2.jsonl}. Whoever asks does not wait for the disk, unless very many
+ * lines wait for it already.
+ */
+public final class AuditLog implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+    private static final String NAME = "audit";
+    private static final String ENDING = ".jsonl";
+    private static final int WAITING = 10_000;
+    private static final int KEPT = 5;
+    private static final long LARGEST = 20 << 20;
+
+    private final Path dir;
+    private final Clock clock;
+    private final long largest;
+    private final ExecutorService writer;
+    private boolean refused;
+
+    /** @param dir the node's folder */
+    public AuditLog(Path dir, Clock clock) {
+        this(dir, clock, LARGEST);
+    }
+
+    AuditLog(Path dir, Clock clock, long largest) {
+        this.dir = dir;
+        this.clock = clock;
+        this.largest = largest;
+        this.writer = new ThreadPoolExecutor(
+                1,
+                1,
+                0,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(WAITING),
+                work -> {
+                    Thread thread = new Thread(work, "steel-audit");
+                    thread.setDaemon(true);
+                    return thread;
+                },
+                new ThreadPoolExecutor.CallerRunsPolicy());
+    }
+
+    /**
+     * Notes a request.
+     *
+     * @param who null where the request had no valid token
+     */
+    void add(Tokens.Principal who, String method, String path, int status, String requestId) {
+        ObjectNode line = JsonNodeFactory.instance.objectNode();
+        line.put("time", clock.instant().truncatedTo(ChronoUnit.MILLIS).toString());
+        line.put("token", who == null ? null : who.name());
+        line.put("role", who == null ? null : who.role().word());
+        line.put("method", method).put("path", path).put("status", status).put("request", requestId);
+        writer.execute(() -> write(line + "\n"));
+    }
+
+    private synchronized void write(String line) {
+        Path file = file(0);
+        try {
+            if (Files.exists(file) && Files.size(file) >= largest) {
+                for (int number = KEPT - 1; number > 0; number--) {
+                    if (Files.exists(file(number - 1))) {
+                        Files.move(file(number - 1), file(number), StandardCopyOption.REPLACE_EXISTING);
+                    }
+                }
+            }
+            Files.writeString(file, line, StandardCharsets.UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            refused = false;
+        } catch (IOException e) {
+            // the log of the node has the line in any case
+            if (!refused) {
+                LOG.error("{} cannot be written: {}", file, e.toString());
+            }
+            refused = true;
+        }
+    }
+
+    private Path file(int number) {
+        return dir.resolve(NAME + (number == 0 ? "" : "." + number) + ENDING);
+    }
+
+    /** Writes what waits. */
+    @Override
+    public void close() {
+        writer.shutdown();
+        try {
+            if (!writer.awaitTermination(2, TimeUnit.SECONDS)) {
+                LOG.warn("the end of {} is missing: the disk does not take it", file(0));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+
+/** Changes of the data of jobs: add shards, give the sets other weights, ask how a change stands. */
+final class DataRoutes {
+    private static final String JOB = "/api/v1/jobs/{id}";
+    private static final String WEIGHTS = "Send {\"weights\": {\"0\": 1, \"/absolute/path/of/a/set\": 2.5}}";
+    /** Shards that are added, or that a run begins with, are read in full before the answer. */
+    private static final Duration READING = Duration.ofHours(2);
+
+    private final JobClient jobs;
+    private final Confinement confinement;
+    private final SlowChanges changes = new SlowChanges();
+
+    DataRoutes(JobClient jobs, Confinement confinement) {
+        this.confinement = confinement;
+        this.jobs = jobs;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.post(JOB + "/data", Role.OPERATOR, this::data),
+                Endpoint.post(JOB + "/mixture", Role.OPERATOR, this::mixture),
+                Endpoint.get(
+                        JOB + "/changes/{change}",
+                        Role.VIEWER,
+                        call -> CompletableFuture.completedFuture(changes.state(call))));
+    }
+
+    private CompletionStage<HttpResponse> data(Call call) {
+        JsonBody body = JsonBody.of(call);
+        List<String> paths = new ArrayList<>();
+        for (JsonNode path : body.path("paths")) {
+            paths.add(JsonBody.absolute(path.asText()).toString());
+        }
+        if (paths.isEmpty() || !body.path("paths").isArray()) {
+            throw JsonBody.malformed(
+                    "the field paths is missing, empty or no list", "Send {\"paths\": [\"/absolute/path/of/shards\"]}");
+        }
+        String set = body.text("set");
+        awaitReading(call);
+        return confinement
+                .check(call, () -> paths, access -> {
+                    paths.forEach(path -> access.reads().require("paths", Path.of(path)));
+                    return paths;
+                })
+                .thenCompose(allowed -> add(call, allowed, set));
+    }
+
+    private CompletionStage<HttpResponse> add(Call call, List<String> paths, String set) {
+        return changes.answer(call, "data", () -> jobs.ask(
+                        replyTo -> new JobScheduler.AddData(call.job(), paths, set, replyTo), READING)
+                .thenApply(answer -> {
+                    JobAnswer.DataAdded added = (JobAnswer.DataAdded) answer;
+                    ObjectNode told = JsonNodeFactory.instance.objectNode();
+                    told.put("job", added.job().value());
+                    told.put("set", added.set()).put("shards", added.shards()).put("blocks", added.blocks());
+                    return told;
+                }));
+    }
+
+    private CompletionStage<HttpResponse> mixture(Call call) {
+        JsonNode named = JsonBody.of(call).path("weights");
+        Map<String, Double> weights = new TreeMap<>();
+        named.fields().forEachRemaining(field -> {
+            if (!field.getValue().isNumber()) {
+                throw JsonBody.malformed(
+                        "the weight of set " + field.getKey() + " is " + field.getValue() + ", no number", WEIGHTS);
+            }
+            weights.put(field.getKey(), field.getValue().doubleValue());
+        });
+        if (weights.isEmpty()) {
+            throw JsonBody.malformed("the field weights is missing, empty or no object", WEIGHTS);
+        }
+        awaitReading(call);
+        return changes.answer(call, "mixture", () -> jobs.ask(
+                        replyTo -> new JobScheduler.MixData(call.job(), weights, replyTo), READING)
+                .thenApply(answer -> {
+                    JobAnswer.DataMixed mixed = (JobAnswer.DataMixed) answer;
+                    ObjectNode told = JsonNodeFactory.instance.objectNode();
+                    told.put("job", mixed.job().value());
+                    mixed.weights().forEach(told.putArray("weights")::add);
+                    return told;
+                }));
+    }
+
+    /** The answer may take as long as shards take to be read. */
+    private static void awaitReading(Call call) {
+        call.request().getHeader(TimeoutAccess.class).ifPresent(limit -> limit.timeoutAccess()
+                .updateTimeout(scala.concurrent.duration.Duration.create(READING.toSeconds(), TimeUnit.SECONDS)));
+    }
+}

@@ -1,0 +1,213 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.http.javadsl.model.ContentType;
+import org.apache.pekko.http.javadsl.model.ContentTypes;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.MediaTypes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.util.ByteString;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.ops.jobs.download.DownloadProtocol;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Answer;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Block;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Opened;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Pending;
+import org.steelworks.ops.jobs.download.DownloadProtocol.Refused;
+import org.steelworks.ops.jobs.export.ExportDetails;
+import org.steelworks.ops.node.status.ClusterStateSource;
+
+/** Streams a job's model or results as a tar archive, to the job's owner and to operators. */
+public final class DownloadRoute {
+    private static final Logger LOG = LoggerFactory.getLogger(DownloadRoute.class);
+    private static final int BLOCK = DownloadProtocol.BLOCK_BYTES;
+    private static final int BLOCKS_AHEAD = 4;
+    private static final int MOST_STREAMS = 16;
+    private static final int MOST_NOTES = 30;
+    private static final int NOTE_CHARACTERS = 600;
+    private static final Duration OPEN_WITHIN = Duration.ofSeconds(8);
+    private static final long FIRST_BLOCK_WITHIN_S = 3;
+    /** After this the connection is closed, and the client resumes. */
+    private static final Duration BLOCK_WITHIN = Duration.ofSeconds(30);
+
+    private final ActorSystem<?> system;
+    private final JobClient jobs;
+    private final ActorRef<DownloadProtocol.Command> host;
+    private final AtomicInteger streams = new AtomicInteger();
+
+    /** @param checksums whether each block is followed by its checksum */
+    private record Query(String name, DType dtype, String version, long offset, boolean checksums) {
+        static Query of(Call call) {
+            String name = call.query().getOrDefault("name", call.job().value());
+            String version = call.query().get("version");
+            long offset = call.number("offset", 0, 0, Long.MAX_VALUE);
+            if (!name.matches("\\P{Cntrl}{1,255}")) {
+                throw JsonBody.malformed("the query parameter name is invalid", "Give one line of 1 to 255 characters");
+            }
+            if (offset % BLOCK != 0 || (offset > 0 && version == null)) {
+                throw JsonBody.malformed(
+                        "a download cannot resume at offset " + offset,
+                        "Give a multiple of " + BLOCK + ", and the version from the header X-Archive-Version");
+            }
+            DType dtype = ExportDetails.dtype(call.query().getOrDefault("dtype", "float32"))
+                    .orElseThrow(() ->
+                            JsonBody.malformed("the query parameter dtype is invalid", "Give float32 or bfloat16"));
+            return new Query(
+                    name, dtype, version, offset, "true".equals(call.query().get("checksums")));
+        }
+    }
+
+    public DownloadRoute(
+            ActorSystem<?> system,
+            ActorRef<JobScheduler.Command> scheduler,
+            ClusterStateSource state,
+            ActorRef<DownloadProtocol.Command> host) {
+        this.system = system;
+        this.jobs = new JobClient(scheduler, system, state);
+        this.host = host;
+    }
+
+    /** The API's route, and the dashboard's, which shows refusals as a page. */
+    public List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.get("/api/v1/jobs/{id}/download", Role.SUBMITTER, this::download),
+                Endpoint.get("/ui/runs/{id}/download", Role.SUBMITTER, this::download));
+    }
+
+    private CompletionStage<HttpResponse> download(Call call) {
+        Query query = Query.of(call);
+        return jobs.job(call.job())
+                .thenCompose(job -> open(permitted(job, call.principal()), query))
+                .thenCompose(answer -> answer instanceof Opened archive
+                        ? begin(call, query, archive)
+                        : CompletableFuture.completedFuture(withoutArchive(answer)));
+    }
+
+    private static JobView permitted(JobView job, Tokens.Principal principal) {
+        if (!principal.owner().owns(job) && !principal.role().covers(Role.OPERATOR)) {
+            throw ErrorCode.FORBIDDEN
+                    .problem(
+                            "the token '" + principal.name() + "' did not submit job " + job.id(),
+                            "Use the token that submitted it, or a token with the role operator")
+                    .exception();
+        }
+        return job;
+    }
+
+    private CompletionStage<Answer> open(JobView job, Query query) {
+        if (streams.get() >= MOST_STREAMS) {
+            return CompletableFuture.completedFuture(
+                    new Pending("this node is busy with " + MOST_STREAMS + " other downloads"));
+        }
+        return AskPattern.ask(
+                host,
+                replyTo -> new DownloadProtocol.Open(job, query.name(), query.dtype(), query.version(), replyTo),
+                OPEN_WITHIN,
+                system.scheduler());
+    }
+
+    private CompletionStage<Answer> read(Opened archive, long offset) {
+        return AskPattern.ask(
+                host,
+                replyTo -> new DownloadProtocol.Read(archive.version(), offset, replyTo),
+                BLOCK_WITHIN,
+                system.scheduler());
+    }
+
+    /** The first block is read before the status is sent. A client whose transfer broke thus learns why when it resumes. */
+    private CompletionStage<HttpResponse> begin(Call call, Query query, Opened archive) {
+        if (query.offset() >= archive.bytes()) {
+            throw JsonBody.malformed("the archive has only " + archive.bytes() + " bytes", "Give a smaller offset");
+        }
+        return read(archive, query.offset())
+                .toCompletableFuture()
+                .completeOnTimeout(
+                        new Pending("the cluster is reading the files"), FIRST_BLOCK_WITHIN_S, TimeUnit.SECONDS)
+                .thenApply(answer ->
+                        answer instanceof Block first ? stream(call, query, archive, first) : withoutArchive(answer));
+    }
+
+    private HttpResponse stream(Call call, Query query, Opened archive, Block first) {
+        LOG.info(
+                "job {} is downloaded by {} from byte {} ({})",
+                call.job(),
+                call.principal().name(),
+                query.offset(),
+                call.requestId());
+        long left = archive.bytes() - query.offset();
+        long blocks = (left + BLOCK - 1) / BLOCK;
+        Source<ByteString, ?> body = Source.fromIterator(
+                        () -> LongStream.range(1, blocks).iterator())
+                .mapAsync(BLOCKS_AHEAD, index -> read(archive, query.offset() + index * BLOCK))
+                .map(DownloadRoute::block)
+                .prepend(Source.single(first))
+                .mapConcat(block -> bytes(block, query.checksums()))
+                .watchTermination((unused, ended) -> {
+                    streams.incrementAndGet();
+                    return ended.whenComplete((done, failure) -> streams.decrementAndGet());
+                });
+        ContentType type = query.checksums()
+                ? ContentTypes.APPLICATION_OCTET_STREAM
+                : MediaTypes.APPLICATION_X_TAR.toContentType();
+        HttpResponse response = HttpResponse.create()
+                .withEntity(
+                        HttpEntities.create(type, left + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
+                .addHeader(RawHeader.create("Cache-Control", "no-store"))
+                .addHeader(RawHeader.create("Content-Disposition", "attachment; filename=\"" + call.job() + ".tar\""))
+                .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
+                .addHeader(RawHeader.create("X-Archive-Bytes", Long.toString(archive.bytes())));
+        for (String note : archive.notes().stream().limit(MOST_NOTES).toList()) {
+            String shown = note.substring(0, Math.min(note.length(), NOTE_CHARACTERS));
+            response = response.addHeader(
+                    RawHeader.create("X-Archive-Note", URLEncoder.encode(shown, StandardCharsets.UTF_8)));
+        }
+        return response;
+    }
+
+    private static Block block(Answer answer) {
+        if (answer instanceof Block block) {
+            return block;
+        }
+        throw new IllegalStateException("a download was interrupted: " + answer);
+    }
+
+    private static List<ByteString> bytes(Block block, boolean checksums) {
+        ByteString bytes = ByteString.fromArrayUnsafe(block.bytes());
+        return checksums ? List.of(bytes, ByteString.fromString(block.checksum())) : List.of(bytes);
+    }
+
+    private static HttpResponse withoutArchive(Answer answer) {
+        if (answer instanceof Refused refused) {
+            ErrorCode code =
+                    switch (refused.cause()) {
+                        case NOTHING_YET -> ErrorCode.NOTHING_TO_DOWNLOAD;
+                        case UNREADABLE -> ErrorCode.NOT_DOWNLOADABLE;
+                        case CHANGED -> ErrorCode.DOWNLOAD_CHANGED;
+                    };
+            throw code.problem(refused.reason(), refused.hint()).exception();
+        }
+        // Refresh makes a browser repeat the request
+        return Answers.json(202, JsonNodeFactory.instance.objectNode().put("reason", ((Pending) answer).reason()))
+                .addHeader(RawHeader.create("Retry-After", "1"))
+                .addHeader(RawHeader.create("Refresh", "1"));
+    }
+}

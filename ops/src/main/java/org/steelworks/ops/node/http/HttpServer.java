@@ -1,0 +1,107 @@
+package org.steelworks.ops.node.http;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.StandardSocketOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.ConnectionContext;
+import org.apache.pekko.http.javadsl.Http;
+import org.apache.pekko.http.javadsl.ServerBinding;
+import org.apache.pekko.http.javadsl.ServerBuilder;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.settings.ServerSettings;
+import org.apache.pekko.io.Inet;
+import org.apache.pekko.io.TcpSO;
+import org.apache.pekko.japi.function.Function;
+import scala.concurrent.duration.FiniteDuration;
+
+/** A bound HTTP server. */
+public final class HttpServer {
+    private static final Duration CLOSE_AFTER = Duration.ofSeconds(2);
+
+    /**
+     * How long a connection whose request was given up stays open for the answer that says why. Pekko's 0.1 s are too short on
+     * a busy machine.
+     */
+    private static final FiniteDuration ANSWER_WITHIN = FiniteDuration.apply(5, TimeUnit.SECONDS);
+
+    /** The kernel keeps so much for somebody who does not read, instead of megabytes. */
+    private static final int SEND_BUFFER = 256 << 10;
+
+    private final ServerBinding binding;
+    private final HttpSettings settings;
+
+    private HttpServer(ServerBinding binding, HttpSettings settings) {
+        this.binding = binding;
+        this.settings = settings;
+    }
+
+    /** A header that cannot be read stays out of the log: it may hold somebody's key or token. */
+    public static ServerSettings discreet(ActorSystem<?> system) {
+        ServerSettings server = ServerSettings.create(system.classicSystem());
+        return server.withParserSettings(server.getParserSettings().withIllegalHeaderWarnings(false));
+    }
+
+    /** Binds; fails with the address in the message where that is not to be had. It ends with the actor system. */
+    public static CompletionStage<HttpServer> bind(
+            ActorSystem<?> system,
+            HttpSettings settings,
+            Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
+        ServerSettings server = discreet(system);
+        List<Inet.SocketOption> options = new ArrayList<>();
+        server.getSocketOptions().forEach(options::add);
+        options.add(TcpSO.sendBufferSize(SEND_BUFFER));
+        if (settings.sharesPort()) {
+            options.add(new SharedPort());
+        }
+        server = server.withMaxConnections(settings.maxConnections())
+                .withSocketOptions(options)
+                .withStreamCancellationDelay(ANSWER_WITHIN)
+                .withTimeouts(server.getTimeouts()
+                        .withIdleTimeout(scala.concurrent.duration.Duration.fromNanos(
+                                settings.idleTimeout().toNanos())));
+        ServerBuilder builder =
+                Http.get(system).newServerAt(settings.bind(), settings.port()).withSettings(server);
+        if (settings.tls().isPresent()) {
+            builder = builder.enableHttps(
+                    ConnectionContext.httpsServer(settings.tls().get()));
+        }
+        return builder.bind(handler)
+                .thenApply(binding -> new HttpServer(binding.addToCoordinatedShutdown(CLOSE_AFTER, system), settings));
+    }
+
+    /** Lets HTTPS listen at all addresses while plain HTTP keeps the same port on loopback. */
+    private static final class SharedPort extends Inet.AbstractSocketOption {
+        @Override
+        public void beforeServerSocketBind(ServerSocket socket) {
+            try {
+                socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /** Such as {@code http://127.0.0.1:7600}. */
+    public String url() {
+        InetSocketAddress address = binding.localAddress();
+        // a certificate is for the host as it was given
+        return settings.tls().isPresent()
+                ? "https://" + settings.host() + ":" + address.getPort()
+                : "http://" + address.getHostString() + ":" + address.getPort();
+    }
+
+    /** Stops taking connections, gives those in progress 2 s. */
+    public CompletionStage<Done> close() {
+        return binding.terminate(CLOSE_AFTER).thenApply(terminated -> Done.getInstance());
+    }
+}

@@ -1,0 +1,152 @@
+package org.steelworks.ops.node.http;
+
+import com.typesafe.config.Config;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.steelworks.core.node.NodeSettings;
+
+/**
+ * Deployment of the HTTP server ({@code steel.http}).
+ *
+ * @param bind the local address that it listens at
+ * @param sharesPort whether the two servers listen at overlapping addresses
+ * @param tls empty: plain HTTP, which only a loopback address may speak
+ */
+public record HttpSettings(
+        String host,
+        String bind,
+        boolean sharesPort,
+        int port,
+        Optional<SSLContext> tls,
+        int maxConnections,
+        Duration bodyTimeout,
+        Duration idleTimeout) {
+
+    private static final String TLS_HOST = "tls.host";
+
+    /**
+     * Reads {@code steel.http}: the server at {@code steel.http.host}.
+     *
+     * @throws IllegalArgumentException naming the key, its value and what is allowed
+     */
+    public static HttpSettings from(Config root) {
+        Config http = root.getConfig("steel.http");
+        String host = http.getString("host");
+        Optional<SSLContext> tls = http.getString(TLS_HOST).isEmpty() ? tls(http.getConfig("tls")) : Optional.empty();
+        if (tls.isEmpty() && !isLoopback(host)) {
+            throw new IllegalArgumentException("steel.http.host is " + host
+                    + " and steel.http.tls.key-store is empty: beyond loopback the API speaks TLS only. Name a PKCS12 file"
+                    + " with the server's key there, or let steel.http.host be 127.0.0.1");
+        }
+        return with(root, host, tls);
+    }
+
+    /**
+     * The second server, at {@code steel.http.tls.host}; empty where there is none.
+     *
+     * @throws IllegalArgumentException naming the key, its value and what is allowed
+     */
+    public static Optional<HttpSettings> outside(Config root) {
+        Config http = root.getConfig("steel.http");
+        String host = http.getString(TLS_HOST);
+        if (host.isEmpty()) {
+            return Optional.empty();
+        }
+        if (host.equals(http.getString("host"))) {
+            throw new IllegalArgumentException("steel.http.tls.host is " + host
+                    + ", as steel.http.host: leave it empty to have that address speak TLS, or name another");
+        }
+        Optional<SSLContext> tls = tls(http.getConfig("tls"));
+        if (tls.isEmpty()) {
+            throw new IllegalArgumentException("steel.http.tls.host is " + host
+                    + " and steel.http.tls.key-store is empty: name a PKCS12 file with the server's key there");
+        }
+        return Optional.of(with(root, host, tls));
+    }
+
+    private static HttpSettings with(Config root, String host, Optional<SSLContext> tls) {
+        Config http = root.getConfig("steel.http");
+        String bind = root.getString(NodeSettings.BIND);
+        String advertised = bind.isEmpty() ? null : root.getString("steel.node.host");
+        return new HttpSettings(
+                host,
+                tls.isPresent() && host.equals(advertised) ? bind : host,
+                bind.equals("0.0.0.0") && http.getString(TLS_HOST).equals(advertised),
+                whole(http, "port", 0, 65_535),
+                tls,
+                whole(http, "max-connections", 1, Integer.MAX_VALUE),
+                longer(http, "body-timeout", Duration.ZERO),
+                longer(http, "idle-timeout", EventStream.HEARTBEAT));
+    }
+
+    private static int whole(Config http, String key, int least, int most) {
+        int value = http.getInt(key);
+        if (value < least || value > most) {
+            throw new IllegalArgumentException(
+                    "steel.http." + key + " is " + value + ": give one from " + least + " to " + most);
+        }
+        return value;
+    }
+
+    private static Duration longer(Config http, String key, Duration than) {
+        Duration value = http.getDuration(key);
+        if (value.compareTo(than) <= 0) {
+            throw new IllegalArgumentException("steel.http." + key + " is " + value.toMillis()
+                    + " ms: it must be longer than " + than.toSeconds() + " s");
+        }
+        return value;
+    }
+
+    /** Whether only the own machine reaches an address. */
+    public static boolean isLoopback(String host) {
+        try {
+            return InetAddress.getByName(host).isLoopbackAddress();
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException(
+                    "the host " + host + " has no address: give this machine's name or address", e);
+        }
+    }
+
+    private static Optional<SSLContext> tls(Config tls) {
+        String file = tls.getString("key-store");
+        return file.isEmpty()
+                ? Optional.empty()
+                : Optional.of(tls(Path.of(file), Path.of(tls.getString("password-file")), "steel.http.tls.key-store"));
+    }
+
+    /**
+     * TLS with the key of a PKCS12 file.
+     *
+     * @param setting that names the file, for messages
+     * @throws IllegalArgumentException where it cannot be used
+     */
+    public static SSLContext tls(Path keyStore, Path passwordFile, String setting) {
+        try (InputStream in = Files.newInputStream(keyStore)) {
+            char[] password = Files.readString(passwordFile).strip().toCharArray();
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(in, password);
+            KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
+            keys.init(store, password);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(keys.getKeyManagers(), null, null);
+            return context;
+        } catch (IOException e) {
+            throw new IllegalArgumentException(
+                    setting + ": the key-store " + keyStore + " cannot be read with the password in '" + passwordFile
+                            + "' (" + e + "): check both files",
+                    e);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalArgumentException(setting + " " + keyStore + " holds no usable key", e);
+        }
+    }
+}

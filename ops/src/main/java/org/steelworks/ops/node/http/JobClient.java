@@ -1,0 +1,136 @@
+package org.steelworks.ops.node.http;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.node.status.ClusterStateSource;
+
+/** Asks the job scheduler, wherever it is; refusals become problems. While it is silent, jobs are read as this node last heard of them. */
+final class JobClient {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final long LAST_KNOWN_AFTER_S = 3;
+
+    private final ActorRef<JobScheduler.Command> scheduler;
+    private final ActorSystem<?> system;
+    private final ClusterStateSource state;
+
+    JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
+        this.state = state;
+        this.scheduler = scheduler;
+        this.system = system;
+    }
+
+    CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
+        return ask(command, PATIENCE);
+    }
+
+    /** The same where the answer may take longer. */
+    CompletionStage<JobAnswer> ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
+        return orProblem(sent(command, patience));
+    }
+
+    private CompletionStage<JobAnswer> sent(
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration patience) {
+        return AskPattern.ask(scheduler, command::apply, patience, system.scheduler());
+    }
+
+    private static CompletionStage<JobAnswer> orProblem(CompletionStage<JobAnswer> asked) {
+        return asked.handle((answer, failure) -> {
+            if (failure != null) {
+                throw failed(Router.unwrap(failure));
+            }
+            if (answer instanceof JobAnswer.Refused refused) {
+                throw Problem.of(refused).exception();
+            }
+            return answer;
+        });
+    }
+
+    private static RuntimeException failed(Throwable failure) {
+        return failure instanceof TimeoutException
+                ? ErrorCode.UNAVAILABLE
+                        .problem(
+                                "the job scheduler does not answer: its node or the database of jobs is away, and requests"
+                                        + " wait until it is back",
+                                "Send the same request again in some seconds; with an Idempotency-Key a submit makes one"
+                                        + " job however often it is sent")
+                        .exception()
+                : new CompletionException(failure);
+    }
+
+    CompletionStage<JobView> job(JobId id) {
+        return read(replyTo -> new JobScheduler.Get(id, replyTo), known -> known.stream()
+                        .filter(job -> job.id().equals(id))
+                        .findFirst()
+                        .map(JobAnswer.Found::new))
+                .thenApply(answer -> ((JobAnswer.Found) answer).job());
+    }
+
+    /** @param after null for the first page */
+    CompletionStage<JobAnswer.Listed> page(JobId after, int limit) {
+        return read(replyTo -> new JobScheduler.ListJobs(after, limit, replyTo), known -> page(known, after, limit))
+                .thenApply(JobAnswer.Listed.class::cast);
+    }
+
+    /** Empty where this node cannot tell: one that has heard of no job may just have started. */
+    private static Optional<JobAnswer> page(List<JobView> known, JobId after, int limit) {
+        int from = after == null ? 0 : known.stream().map(JobView::id).toList().indexOf(after) + 1;
+        if (known.isEmpty() || (after != null && from == 0)) {
+            return Optional.empty();
+        }
+        int to = Math.min(known.size(), from + limit);
+        return Optional.of(new JobAnswer.Listed(
+                known.subList(from, to),
+                to == known.size() ? null : known.get(to - 1).id().value()));
+    }
+
+    private CompletionStage<JobAnswer> read(
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> question,
+            Function<List<JobView>, Optional<JobAnswer>> lastKnown) {
+        CompletionStage<JobAnswer> asked = sent(question, PATIENCE);
+        return orProblem(asked.toCompletableFuture()
+                .handle((answer, silence) -> Optional.ofNullable(answer))
+                .completeOnTimeout(Optional.empty(), LAST_KNOWN_AFTER_S, TimeUnit.SECONDS)
+                .thenCompose(answer -> answer.isPresent()
+                        ? CompletableFuture.completedFuture(answer)
+                        : state.snapshot().thenApply(known -> lastKnown.apply(known.jobs())))
+                .thenCompose(answer -> answer.isPresent() ? CompletableFuture.completedFuture(answer.get()) : asked));
+    }
+
+    /**
+     * The answer to {@link JobScheduler.Recall}; empty if the submit has no key or its key is new.
+     *
+     * @param key that of the submit, or null
+     */
+    CompletionStage<Optional<JobAnswer>> recall(String key, Function<ActorRef<JobAnswer>, JobScheduler.Submit> submit) {
+        if (key == null) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return sent(replyTo -> new JobScheduler.Recall(submit.apply(replyTo)), PATIENCE)
+                .handle((answer, failure) -> {
+                    if (failure != null) {
+                        throw failed(Router.unwrap(failure));
+                    }
+                    if (answer instanceof JobAnswer.Refused refused && refused.cause() != JobAnswer.Cause.KEY_REUSED) {
+                        if (refused.cause() == JobAnswer.Cause.NOT_FOUND) {
+                            return Optional.empty();
+                        }
+                        throw Problem.of(refused).exception();
+                    }
+                    return Optional.of(answer);
+                });
+    }
+}

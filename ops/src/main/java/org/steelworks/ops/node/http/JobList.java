@@ -1,0 +1,118 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+
+/** Jobs, a page at a time: in order of submission or newest first, all of them or those in some states. */
+final class JobList {
+    private static final String JOBS = "/api/v1/jobs";
+    private static final int MOST = 200;
+
+    private final JobClient jobs;
+
+    JobList(JobClient jobs) {
+        this.jobs = jobs;
+    }
+
+    CompletionStage<HttpResponse> list(Call call) {
+        int limit = (int) call.number("limit", 50, 1, MOST);
+        String after = call.query().get("after");
+        if (after != null && !after.matches("[a-z0-9-]{1,64}")) {
+            throw JsonBody.malformed(
+                    "the query parameter after is '" + after + "'", "Give the next of an earlier page");
+        }
+        String order = call.query().getOrDefault("order", "oldest");
+        if (!order.equals("oldest") && !order.equals("newest")) {
+            throw JsonBody.malformed("the query parameter order is '" + order + "'", "Give oldest or newest");
+        }
+        String named = call.query().get("state");
+        JobId behind = after == null ? null : new JobId(after);
+        boolean newest = order.equals("newest");
+        Set<JobState> states = states(named);
+        String same = "limit=" + limit + (newest ? "&order=newest" : "") + (named == null ? "" : "&state=" + named);
+        // the scheduler goes on behind jobs that it has: one may have been deleted since
+        CompletionStage<Boolean> plain = named != null || newest
+                ? CompletableFuture.completedFuture(false)
+                : behind == null
+                        ? CompletableFuture.completedFuture(true)
+                        : jobs.job(behind).handle((job, failure) -> failure == null);
+        return plain.thenCompose(ask -> ask
+                ? jobs.page(behind, limit).thenApply(page -> answer(page.jobs(), page.next(), same))
+                : all(null, new ArrayList<>()).thenApply(all -> chosen(all, behind, newest, states, limit, same)));
+    }
+
+    private static HttpResponse chosen(
+            List<JobView> all, JobId behind, boolean newest, Set<JobState> states, int limit, String query) {
+        long from = behind == null ? 0 : number(behind);
+        List<JobView> wanted = new ArrayList<>(all.stream()
+                .filter(job -> from == 0 || (newest ? number(job.id()) < from : number(job.id()) > from))
+                .filter(job -> states.contains(job.state()))
+                .toList());
+        if (newest) {
+            Collections.reverse(wanted);
+        }
+        List<JobView> shown = wanted.subList(0, Math.min(limit, wanted.size()));
+        String next = shown.size() == wanted.size()
+                ? null
+                : shown.get(shown.size() - 1).id().value();
+        return answer(shown, next, query);
+    }
+
+    /** Ids end with a number that counts submits; 0 where one does not. */
+    private static long number(JobId id) {
+        String digits = id.value().substring(id.value().lastIndexOf('-') + 1);
+        return digits.matches("[0-9]{1,18}") ? Long.parseLong(digits) : 0;
+    }
+
+    private static Set<JobState> states(String named) {
+        if (named == null) {
+            return EnumSet.allOf(JobState.class);
+        }
+        Set<JobState> states = EnumSet.noneOf(JobState.class);
+        for (String word : named.split(",", -1)) {
+            try {
+                states.add(JobState.valueOf(word.toUpperCase(Locale.ROOT)));
+            } catch (IllegalArgumentException e) {
+                throw JsonBody.malformed(
+                        "the query parameter state has '" + word + "'",
+                        "Give some of queued, starting, running, stopping, stopped, failed, succeeded, with commas");
+            }
+        }
+        return states;
+    }
+
+    private CompletionStage<List<JobView>> all(JobId after, List<JobView> before) {
+        return jobs.page(after, MOST).thenCompose(page -> {
+            before.addAll(page.jobs());
+            return page.next() == null
+                    ? CompletableFuture.completedFuture(before)
+                    : all(new JobId(page.next()), before);
+        });
+    }
+
+    private static HttpResponse answer(List<JobView> page, String next, String query) {
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        ArrayNode list = body.putArray("jobs");
+        page.forEach(job -> list.add(StatusJson.job(job)));
+        body.put("next", next);
+        HttpResponse response = Answers.json(200, body);
+        return next == null
+                ? response
+                : response.addHeader(
+                        RawHeader.create("Link", "<" + JOBS + "?" + query + "&after=" + next + ">; rel=\"next\""));
+    }
+}

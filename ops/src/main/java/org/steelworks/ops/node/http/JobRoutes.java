@@ -1,0 +1,121 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.jobs.eval.EvalScores;
+import org.steelworks.ops.jobs.eval.VerifiedPart;
+import org.steelworks.ops.jobs.eval.VerifyFolder;
+
+/** Jobs: submit, list, look at, stop, resume, scale, change the priority, delete. */
+final class JobRoutes {
+    private static final Logger LOG = LoggerFactory.getLogger(JobRoutes.class);
+    private static final String JOBS = "/api/v1/jobs";
+
+    private final JobClient jobs;
+    private final SubmitRoute submit;
+    private final Confinement confinement;
+    private final Executor blocking;
+
+    JobRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
+        this.confinement = confinement;
+        this.blocking = blocking;
+        this.jobs = jobs;
+        this.submit = submit;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.get(JOBS, Role.VIEWER, new JobList(jobs)::list),
+                Endpoint.post(JOBS, Role.SUBMITTER, submit::submit),
+                Endpoint.get(JOBS + "/{id}", Role.VIEWER, this::get),
+                Endpoint.delete(JOBS + "/{id}", Role.OPERATOR, this::delete),
+                Endpoint.post(JOBS + "/{id}/stop", Role.OPERATOR, this::stop),
+                Endpoint.post(JOBS + "/{id}/resume", Role.OPERATOR, this::resume),
+                Endpoint.post(JOBS + "/{id}/priority", Role.OPERATOR, this::priority),
+                Endpoint.post(JOBS + "/{id}/scale", Role.OPERATOR, this::scale));
+    }
+
+    private CompletionStage<HttpResponse> get(Call call) {
+        return jobs.job(call.job())
+                .thenApplyAsync(job -> Answers.json(200, verified(job, scored(job, StatusJson.job(job)))), blocking);
+    }
+
+    /** With the scores of an evaluation that has some; results that are being written just now are there the next time. */
+    private static ObjectNode scored(JobView job, ObjectNode answer) {
+        if (RunKind.of(job.kind()) == RunKind.EVAL) {
+            try {
+                ObjectNode scores = answer.putObject("scores");
+                EvalScores.read(Path.of(job.dir()))
+                        .forEach((task, metrics) -> metrics.forEach(scores.putObject(task)::put));
+            } catch (IOException e) {
+                LOG.warn("the scores of job {} cannot be read", job.id(), e);
+            }
+        }
+        return answer;
+    }
+
+    /** With the verdicts of a verification, so far as it has some. */
+    private static ObjectNode verified(JobView job, ObjectNode answer) {
+        if (RunKind.of(job.kind()) == RunKind.VERIFY) {
+            ArrayNode verdicts = answer.putArray("verdicts");
+            try {
+                for (VerifiedPart part : VerifyFolder.read(Path.of(job.dir()))) {
+                    ObjectNode verdict = verdicts.addObject()
+                            .put("from", part.from())
+                            .put("to", part.to())
+                            .put("base", part.base())
+                            .put("difference", part.difference())
+                            .put("verdict", part.sentence().english());
+                    part.notes().forEach(verdict.putArray("notes")::add);
+                }
+            } catch (IOException e) {
+                LOG.warn("the verdicts of job {} cannot be read", job.id(), e);
+            }
+        }
+        return answer;
+    }
+
+    private CompletionStage<HttpResponse> delete(Call call) {
+        return jobs.job(call.job()).thenCompose(job -> jobs.ask(replyTo -> new JobScheduler.Delete(call.job(), replyTo))
+                .thenApply(answer -> Answers.json(200, StatusJson.job(job))));
+    }
+
+    private CompletionStage<HttpResponse> stop(Call call) {
+        return change(replyTo -> new JobScheduler.Stop(call.job(), replyTo));
+    }
+
+    private CompletionStage<HttpResponse> resume(Call call) {
+        boolean newChapter = JsonBody.orEmpty(call).flag("new_chapter", false);
+        return change(replyTo -> new JobScheduler.Resume(call.job(), newChapter, replyTo));
+    }
+
+    private CompletionStage<HttpResponse> priority(Call call) {
+        int priority = JsonBody.of(call).integer("priority");
+        confinement.requirePriority(call, priority);
+        return change(replyTo -> new JobScheduler.SetPriority(call.job(), priority, replyTo));
+    }
+
+    private CompletionStage<HttpResponse> scale(Call call) {
+        int workers = JsonBody.of(call).integer("workers");
+        return change(replyTo -> new JobScheduler.Scale(call.job(), workers, replyTo));
+    }
+
+    private CompletionStage<HttpResponse> change(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
+        return jobs.ask(command)
+                .thenApply(answer -> Answers.json(202, StatusJson.job(((JobAnswer.Accepted) answer).job())));
+    }
+}

@@ -1,0 +1,48 @@
+package org.steelworks.ops.node.http;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A path with parts in braces, such as {@code /api/v1/jobs/{id}}. A part takes names of this project only, and nothing
+ * that could walk through folders. {@code {worker}} takes the id of a worker, whose slash may be escaped or not.
+ */
+final class PathTemplate {
+    private static final Pattern PART = Pattern.compile("\\{([a-z]+)}");
+    private static final String NAME = "([a-z0-9-]{1,64})";
+    private static final String WORKER = "([a-z0-9-]{1,64}(?:/|%2[Ff])w[0-9]{1,4})";
+
+    private final Pattern pattern;
+    private final List<String> names = new ArrayList<>();
+
+    PathTemplate(String template) {
+        StringBuilder regex = new StringBuilder();
+        Matcher part = PART.matcher(template);
+        int from = 0;
+        while (part.find()) {
+            regex.append(Pattern.quote(template.substring(from, part.start())));
+            regex.append(part.group(1).equals("worker") ? WORKER : NAME);
+            names.add(part.group(1));
+            from = part.end();
+        }
+        this.pattern = Pattern.compile(
+                regex.append(Pattern.quote(template.substring(from))).toString());
+    }
+
+    /** What the parts stand for, or null where the path is another one. */
+    Map<String, String> match(String path) {
+        Matcher matcher = pattern.matcher(path);
+        if (!matcher.matches()) {
+            return null;
+        }
+        Map<String, String> parts = new HashMap<>();
+        for (int i = 0; i < names.size(); i++) {
+            parts.put(names.get(i), matcher.group(i + 1).replaceFirst("%2[Ff]", "/"));
+        }
+        return parts;
+    }
+}

@@ -1,0 +1,26 @@
+package org.steelworks.ops.node.http;
+
+import java.util.List;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
+
+/** Ends a handler with an error answer. */
+public final class ProblemException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Problem problem;
+    private final transient List<HttpHeader> headers;
+
+    ProblemException(Problem problem, List<HttpHeader> headers) {
+        super(problem.detail());
+        this.problem = problem;
+        this.headers = List.copyOf(headers);
+    }
+
+    Problem problem() {
+        return problem;
+    }
+
+    List<HttpHeader> headers() {
+        return headers;
+    }
+}

@@ -1,0 +1,31 @@
+package org.steelworks.ops.node.http;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** Looks for the files that a recipe names, before a job is made of it. Waits for disks. */
+@FunctionalInterface
+public interface RecipeCheck {
+    /**
+     * What was found, a sentence each.
+     *
+     * @param missing no job could go on without it
+     * @param unchecked is not on this node; another one may have it
+     */
+    record Found(List<String> missing, List<String> unchecked) {
+        public Found {
+            missing = List.copyOf(missing);
+            unchecked = List.copyOf(unchecked);
+        }
+    }
+
+    /**
+     * Looks.
+     *
+     * @param recipe text; one that cannot be read is left to the job scheduler, which says why
+     * @param name what messages call it
+     * @param folder against which relative paths are resolved
+     * @param confined whether the node's hub token must not be used
+     */
+    Found look(String recipe, String name, Path folder, boolean confined);
+}

@@ -1,0 +1,150 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.http.javadsl.model.ContentTypes;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.core.id.JobId;
+
+/**
+ * Changes of jobs that may take long, because shards are read for them. Who sends {@code Prefer: respond-async} (RFC 7240,
+ * with {@code wait=SECONDS} if it likes) is told at once where to ask how the change stands. Who does not gets the same
+ * answer however long it takes: after 10 s its head and, until the rest is known, a space every 10 s, which JSON allows
+ * there, so that nobody takes the connection for dead. A refusal that comes later than that breaks the connection off.
+ *
+ * <p>A change is known to the node that was asked for it: while it is in work, and afterwards until {@value #MOST} newer
+ * ones have come. Thread-safe.
+ */
+final class SlowChanges {
+    private static final int MOST = 200;
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final long LONGEST_WAIT = 30;
+    private static final ByteString SPACE = ByteString.fromString(" ");
+    private static final Pattern ASYNC = Pattern.compile("(^|[,;\\s])respond-async($|[,;\\s])");
+    private static final Pattern WAIT = Pattern.compile("(^|[,;\\s])wait\\s*=\\s*\"?([0-9]{1,6})");
+
+    /** A change; {@code end} has the answer for its user, or fails with a {@link ProblemException}. */
+    private record Change(String id, JobId job, String kind, long beganNs, CompletableFuture<ObjectNode> end) {}
+
+    private final Map<String, Change> changes = new LinkedHashMap<>();
+    private long next = System.currentTimeMillis();
+
+    /** Begins a change and answers the request for it. */
+    CompletionStage<HttpResponse> answer(Call call, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
+        Change change = keep(call.job(), kind, begin);
+        String preferences = call.header("Prefer").orElse("");
+        boolean async = ASYNC.matcher(preferences).find();
+        Matcher wait = WAIT.matcher(preferences);
+        long seconds = !async ? PATIENCE.toSeconds() : wait.find() ? Math.min(LONGEST_WAIT, number(wait)) : 0;
+        return settled(change.end(), seconds).thenCompose(done -> {
+            if (done) {
+                return change.end().thenApply(told -> Answers.json(202, told));
+            }
+            HttpResponse later = async
+                    ? Answers.json(202, json(change))
+                    : whenDone(change.end()).withStatus(202);
+            return CompletableFuture.completedFuture(later.addHeader(RawHeader.create("Location", place(change))));
+        });
+    }
+
+    private static long number(Matcher wait) {
+        return Long.parseLong(wait.group(2));
+    }
+
+    /** Whether it has ended within so many seconds, well or not. */
+    private static CompletableFuture<Boolean> settled(CompletableFuture<?> end, long seconds) {
+        return seconds == 0
+                ? CompletableFuture.completedFuture(end.isDone())
+                : end.handle((told, failure) -> true).completeOnTimeout(false, seconds, TimeUnit.SECONDS);
+    }
+
+    private static HttpResponse whenDone(CompletableFuture<ObjectNode> end) {
+        Source<ByteString, NotUsed> body = Source.single(SPACE)
+                .concat(Source.completionStage(end.thenApply(
+                        told -> ByteString.fromArray(told.toString().getBytes(StandardCharsets.UTF_8)))))
+                .keepAlive(PATIENCE, () -> SPACE);
+        return HttpResponse.create()
+                .withEntity(HttpEntities.createChunked(ContentTypes.APPLICATION_JSON, body))
+                .addHeader(RawHeader.create("Cache-Control", "no-store"));
+    }
+
+    private synchronized Change keep(JobId job, String kind, Supplier<CompletionStage<ObjectNode>> begin) {
+        Iterator<Change> oldest = changes.values().iterator();
+        while (changes.size() >= MOST && oldest.hasNext()) {
+            if (oldest.next().end().isDone()) {
+                oldest.remove();
+            }
+        }
+        if (changes.size() >= MOST) {
+            throw ErrorCode.UNAVAILABLE
+                    .problem(MOST + " changes of data are in work at this node", "Try again when some have ended")
+                    .exception();
+        }
+        Change change = new Change(
+                Long.toString(next++, Character.MAX_RADIX),
+                job,
+                kind,
+                System.nanoTime(),
+                begin.get().toCompletableFuture());
+        changes.put(change.id(), change);
+        return change;
+    }
+
+    /** How a change stands. */
+    HttpResponse state(Call call) {
+        Change change;
+        synchronized (this) {
+            change = changes.get(call.params().get("change"));
+        }
+        if (change == null || !change.job().equals(call.job())) {
+            throw ErrorCode.NO_SUCH_CHANGE
+                    .problem(
+                            "this node knows of no change " + call.params().get("change") + " of job " + call.job()
+                                    + ": another node was asked for it, or this one has started since",
+                            "data.json in the job's folder has the changes that came in; what is there already is"
+                                    + " refused when it is sent again")
+                    .exception();
+        }
+        return Answers.json(200, json(change));
+    }
+
+    private static ObjectNode json(Change change) {
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        body.put("job", change.job().value()).put("change", change.id()).put("kind", change.kind());
+        if (!change.end().isDone()) {
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - change.beganNs());
+            return body.put("state", "working").put("seconds", seconds);
+        }
+        return change.end()
+                .handle((told, failure) -> {
+                    if (failure == null) {
+                        body.put("state", "done").set("result", told);
+                    } else {
+                        Problem problem = Router.problem(Router.unwrap(failure));
+                        body.put("state", "refused").set("problem", problem.json(place(change), change.id()));
+                    }
+                    return body;
+                })
+                .join();
+    }
+
+    private static String place(Change change) {
+        return "/api/v1/jobs/" + change.job() + "/changes/" + change.id();
+    }
+}

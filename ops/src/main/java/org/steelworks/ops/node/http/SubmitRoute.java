@@ -1,0 +1,156 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.recipe.RecipeReader;
+
+/** Makes jobs of recipes whose files are there, and that the caller's token may use. */
+final class SubmitRoute {
+    private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
+
+    private final JobClient jobs;
+    private final Path nodeDir;
+    private final RecipeCheck check;
+    private final Confinement confinement;
+    private final Executor blocking;
+
+    /** @param nodeDir against which relative paths of recipes that come as text are resolved */
+    SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
+        this.confinement = confinement;
+        this.jobs = jobs;
+        this.nodeDir = nodeDir;
+        this.check = check;
+        this.blocking = blocking;
+    }
+
+    /** A submit as its caller sent it, with the text of its recipe. */
+    private record Request(
+            String key,
+            String text,
+            String called,
+            Path folder,
+            String dir,
+            String name,
+            int priority,
+            JobOwner owner) {
+        JobScheduler.Submit submit(Path base, ActorRef<JobAnswer> replyTo) {
+            return new JobScheduler.Submit(key, text, called, base.toString(), dir, name, priority, owner, replyTo);
+        }
+    }
+
+    CompletionStage<HttpResponse> submit(Call call) {
+        JsonBody body = JsonBody.of(call).only(FIELDS);
+        String recipe = body.text("recipe");
+        if (recipe == null || recipe.isBlank()) {
+            throw JsonBody.malformed(
+                    "the field recipe is missing", "Give a recipe's text, or the absolute path of one");
+        }
+        boolean isText = recipe.indexOf('\n') >= 0;
+        Path file = isText ? null : JsonBody.absolute(recipe);
+        String folder = body.text("folder");
+        Path base = folder != null ? JsonBody.absolute(folder) : isText ? nodeDir : parent(file);
+        String key = call.header("Idempotency-Key").orElse(null);
+        String called = isText ? "recipe" : file.toString();
+        String dir = body.text("dir");
+        String name = body.text("name");
+        int priority = body.integer("priority", 0);
+        JobOwner owner = call.principal().owner();
+        CompletionStage<String> text = isText
+                ? CompletableFuture.completedFuture(recipe)
+                : confinement.check(call, () -> content(file), access -> access.recipeText(file));
+        return text.thenCompose(
+                content -> submit(call, new Request(key, content, called, base, dir, name, priority, owner)));
+    }
+
+    /** A repeated submit gives its job even if its files have gone since, or the token may no longer read them. */
+    private CompletionStage<HttpResponse> submit(Call call, Request request) {
+        return jobs.recall(request.key(), replyTo -> request.submit(request.folder(), replyTo))
+                .thenCompose(earlier -> {
+                    if (earlier.orElse(null) instanceof JobAnswer.Accepted same) {
+                        return CompletableFuture.completedFuture(accepted(same, List.of()));
+                    }
+                    return authorized(call, request)
+                            .exceptionally(refusal -> {
+                                throw earlier.isPresent() && !isTemporary(refusal)
+                                        ? Problem.of((JobAnswer.Refused) earlier.get())
+                                                .exception()
+                                        : new CompletionException(Router.unwrap(refusal));
+                            })
+                            .thenComposeAsync(base -> send(request, base, earlier.isPresent()), blocking);
+                });
+    }
+
+    /** Nothing that the recipe names is opened before this has succeeded. It gives the folder of relative paths. */
+    private CompletionStage<Path> authorized(Call call, Request request) {
+        return confinement.check(call, request::folder, access -> {
+            confinement.requirePriority(call, request.priority());
+            return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
+        });
+    }
+
+    private static boolean isTemporary(Throwable failure) {
+        return Router.unwrap(failure) instanceof ProblemException refused
+                && refused.problem().status() == 503;
+    }
+
+    private static Path jobFolder(String dir) {
+        if (dir != null && !dir.startsWith("/")) {
+            throw JsonBody.malformed("dir '" + dir + "' is relative", "Give an absolute path");
+        }
+        return dir == null ? null : JsonBody.absolute(dir);
+    }
+
+    /** @param knownKey whether a job has the key; the scheduler then compares the resolved recipes and makes no job */
+    private CompletionStage<HttpResponse> send(Request request, Path base, boolean knownKey) {
+        RecipeCheck.Found found = check.look(
+                request.text(), request.called(), base, request.owner().confined());
+        if (!found.missing().isEmpty() && !knownKey) {
+            throw ErrorCode.FILES_MISSING
+                    .problem(String.join("\n", found.missing()), "Nothing was submitted")
+                    .exception();
+        }
+        return jobs.ask(replyTo -> request.submit(base, replyTo))
+                .thenApply(answer -> accepted((JobAnswer.Accepted) answer, found.unchecked()));
+    }
+
+    private static HttpResponse accepted(JobAnswer.Accepted accepted, List<String> unchecked) {
+        ObjectNode told = StatusJson.job(accepted.job());
+        if (accepted.created() && !unchecked.isEmpty()) {
+            unchecked.forEach(told.putArray("unchecked")::add);
+        }
+        return Answers.json(accepted.created() ? 202 : 200, told)
+                .addHeader(RawHeader.create(
+                        "Location", "/api/v1/jobs/" + accepted.job().id()));
+    }
+
+    private static Path parent(Path file) {
+        return file.getParent() == null ? file.getRoot() : file.getParent();
+    }
+
+    private static String content(Path file) {
+        try {
+            if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
+                throw JsonBody.malformed(
+                        file + " is no file of at most " + RecipeReader.MAX_BYTES + " bytes", "Check the path");
+            }
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw JsonBody.malformed(
+                    file + " cannot be read: " + e.getMessage(), "It must be UTF-8 text this node may read");
+        }
+    }
+}

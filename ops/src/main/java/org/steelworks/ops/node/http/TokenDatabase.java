@@ -1,0 +1,194 @@
+package org.steelworks.ops.node.http;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import org.steelworks.core.job.JobSettings;
+
+/**
+ * The tokens of a cluster, in the database of its jobs, which every control node sees. Revoked ones stay there, so that a
+ * node that was away does not bring them back. Each call opens a connection and waits for the database, at most about 8 s.
+ */
+final class TokenDatabase {
+    private static final String PAGE_KEY = "page-key";
+    private static final String LAST_TABLE = "steel_secrets";
+    /** What tables made by an earlier release lack. */
+    private static final Map<String, String> COLUMNS =
+            Map.of("most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT");
+
+    private static final String[] TABLES = {
+        "CREATE TABLE IF NOT EXISTS steel_tokens (token_sha256 VARCHAR(64) PRIMARY KEY, token_name VARCHAR(200) NOT NULL,"
+                + " token_role VARCHAR(20) NOT NULL, expires_ms BIGINT NOT NULL, created_ms BIGINT NOT NULL,"
+                + " made_by VARCHAR(200), revoked_ms BIGINT, most_jobs INTEGER DEFAULT 0 NOT NULL,"
+                + " most_workers INTEGER DEFAULT 0 NOT NULL, upload_bytes BIGINT DEFAULT 0 NOT NULL)",
+        "CREATE TABLE IF NOT EXISTS steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200) NOT NULL)"
+    };
+
+    private final JobSettings.Database database;
+    private final boolean shared;
+    private boolean hasTables;
+
+    /** What the database knows: tokens by hash, and the hashes of those that were revoked. */
+    record Known(Map<String, TokenEntry> valid, Set<String> revoked) {}
+
+    /** What is done with a connection. */
+    @FunctionalInterface
+    private interface Work<T> {
+        T with(Connection connection) throws SQLException;
+    }
+
+    /** @param shared whether other nodes may write to it; it then has the key of page cookies, too */
+    TokenDatabase(JobSettings.Database database, boolean shared) {
+        this.database = database;
+        this.shared = shared;
+    }
+
+    boolean shared() {
+        return shared;
+    }
+
+    Known read() throws SQLException {
+        return connected(connection -> {
+            Map<String, TokenEntry> valid = new LinkedHashMap<>();
+            Set<String> revoked = new HashSet<>();
+            try (Statement statement = connection.createStatement();
+                    ResultSet rows = statement.executeQuery("SELECT token_sha256, token_name, token_role, expires_ms,"
+                            + " created_ms, made_by, revoked_ms, most_jobs, most_workers, upload_bytes"
+                            + " FROM steel_tokens ORDER BY created_ms, token_sha256")) {
+                while (rows.next()) {
+                    String sha256 = rows.getString(1);
+                    rows.getLong(7);
+                    if (!rows.wasNull()) {
+                        revoked.add(sha256);
+                        continue;
+                    }
+                    valid.put(
+                            sha256,
+                            new TokenEntry(
+                                    rows.getString(2),
+                                    Role.valueOf(rows.getString(3)),
+                                    sha256,
+                                    rows.getLong(4),
+                                    rows.getLong(5),
+                                    rows.getString(6),
+                                    rows.getInt(8),
+                                    rows.getInt(9),
+                                    rows.getLong(10)));
+                }
+            }
+            return new Known(valid, revoked);
+        });
+    }
+
+    void add(TokenEntry entry) throws SQLException {
+        connected(connection -> {
+            try (PreparedStatement insert =
+                    connection.prepareStatement("INSERT INTO steel_tokens (token_sha256, token_name, token_role,"
+                            + " expires_ms, created_ms, made_by, most_jobs, most_workers, upload_bytes)"
+                            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
+                insert.setString(1, entry.sha256());
+                insert.setString(2, entry.name());
+                insert.setString(3, entry.role().name());
+                insert.setLong(4, entry.expiresMs());
+                insert.setLong(5, entry.createdMs());
+                insert.setString(6, entry.madeBy());
+                insert.setInt(7, entry.jobs());
+                insert.setInt(8, entry.workers());
+                insert.setLong(9, entry.uploadBytes());
+                return insert.executeUpdate();
+            }
+        });
+    }
+
+    void revoke(String sha256, long nowMs) throws SQLException {
+        connected(connection -> {
+            try (PreparedStatement update = connection.prepareStatement(
+                    "UPDATE steel_tokens SET revoked_ms = ? WHERE token_sha256 = ? AND revoked_ms IS NULL")) {
+                update.setLong(1, nowMs);
+                update.setString(2, sha256);
+                return update.executeUpdate();
+            }
+        });
+    }
+
+    /** The key of page cookies that all nodes use: the one given where there is none yet. */
+    String pageKey(String own) throws SQLException {
+        return connected(connection -> {
+            String found = secret(connection);
+            if (found != null) {
+                return found;
+            }
+            try (PreparedStatement insert =
+                    connection.prepareStatement("INSERT INTO steel_secrets (secret_name, secret) VALUES (?, ?)")) {
+                insert.setString(1, PAGE_KEY);
+                insert.setString(2, own);
+                insert.executeUpdate();
+            }
+            return own;
+        });
+    }
+
+    private static String secret(Connection connection) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT secret FROM steel_secrets WHERE secret_name = ?")) {
+            select.setString(1, PAGE_KEY);
+            try (ResultSet rows = select.executeQuery()) {
+                return rows.next() ? rows.getString(1) : null;
+            }
+        }
+    }
+
+    private <T> T connected(Work<T> work) throws SQLException {
+        Properties login = new Properties();
+        login.setProperty("user", database.user());
+        login.setProperty("password", database.password());
+        if (database.kind() == JobSettings.Database.Kind.POSTGRESQL) {
+            login.setProperty("connectTimeout", "3");
+            login.setProperty("socketTimeout", "5");
+        }
+        try (Connection connection = DriverManager.getConnection(database.url(), login)) {
+            if (!hasTables) {
+                makeTables(connection);
+                hasTables = true;
+            }
+            return work.with(connection);
+        }
+    }
+
+    /** Looks for them first: whoever may use them need not be allowed to make them. */
+    private static void makeTables(Connection connection) throws SQLException {
+        DatabaseMetaData known = connection.getMetaData();
+        try (Statement statement = connection.createStatement();
+                ResultSet tables = known.getTables(null, null, cased(known, LAST_TABLE), null)) {
+            if (tables.next()) {
+                for (String column : COLUMNS.keySet()) {
+                    try (ResultSet found =
+                            known.getColumns(null, null, cased(known, "steel_tokens"), cased(known, column))) {
+                        if (!found.next()) {
+                            statement.execute("ALTER TABLE steel_tokens ADD COLUMN IF NOT EXISTS " + column + " "
+                                    + COLUMNS.get(column) + " DEFAULT 0 NOT NULL");
+                        }
+                    }
+                }
+                return;
+            }
+            for (String table : TABLES) {
+                statement.execute(table);
+            }
+        }
+    }
+
+    private static String cased(DatabaseMetaData known, String name) throws SQLException {
+        return known.storesUpperCaseIdentifiers() ? name.toUpperCase(Locale.ROOT) : name;
+    }
+}

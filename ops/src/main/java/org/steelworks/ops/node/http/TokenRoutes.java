@@ -1,0 +1,145 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.steelworks.core.job.JobOwner;
+
+/** Tokens of the API: make one, list them, revoke one. For administrators. */
+final class TokenRoutes {
+    private static final String TOKENS = "/api/v1/tokens";
+    private static final Set<String> FIELDS =
+            Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes");
+    private static final int NEVER = Integer.MAX_VALUE;
+    private static final int MOST_SECONDS = (int) Duration.ofDays(3650).toSeconds();
+
+    /** What waits for disk and database. */
+    @FunctionalInterface
+    private interface Work {
+        HttpResponse answer() throws IOException;
+    }
+
+    private final Tokens tokens;
+    private final Executor blocking;
+
+    TokenRoutes(Tokens tokens, Executor blocking) {
+        this.tokens = tokens;
+        this.blocking = blocking;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.get(TOKENS, Role.ADMIN, this::list),
+                Endpoint.post(TOKENS, Role.ADMIN, this::make),
+                Endpoint.delete(TOKENS + "/{id}", Role.ADMIN, this::revoke));
+    }
+
+    private CompletionStage<HttpResponse> list(Call call) {
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        ArrayNode list = body.putArray("tokens");
+        tokens.valid().forEach(entry -> list.add(json(entry)));
+        return CompletableFuture.completedFuture(Answers.json(200, body));
+    }
+
+    private CompletionStage<HttpResponse> make(Call call) {
+        JsonBody body = JsonBody.of(call).only(FIELDS);
+        String name = body.text("name");
+        // letters of every language, and no control characters
+        if (name == null || !name.matches("[\\P{C}&&\\P{Z}][\\P{C}]{0,99}")) {
+            throw JsonBody.malformed(
+                    "the field name is missing, empty, longer than 100 characters or has control characters",
+                    "Say who or what the token is for");
+        }
+        Role role = role(body.text("role"));
+        int seconds = body.integer("expires_seconds", NEVER);
+        if (seconds != NEVER && (seconds < 1 || seconds > MOST_SECONDS)) {
+            throw JsonBody.malformed(
+                    "expires_seconds is " + seconds, "Give 1 to " + MOST_SECONDS + ", or leave it out for no end");
+        }
+        Duration validFor = seconds == NEVER ? null : Duration.ofSeconds(seconds);
+        JobOwner owner = new JobOwner(name, most(body, "jobs"), most(body, "workers"));
+        long uploadBytes = uploadBytes(body.path("upload_bytes"));
+        String by = call.principal().name();
+        return waiting(() -> {
+            Tokens.Made made = tokens.make(owner, role, validFor, by, uploadBytes);
+            return Answers.json(201, json(made.entry()).put("token", made.token()))
+                    .addHeader(RawHeader.create(
+                            "Location", TOKENS + "/" + made.entry().id()));
+        });
+    }
+
+    private CompletionStage<HttpResponse> revoke(Call call) {
+        return waiting(() -> Answers.json(200, json(tokens.revoke(call.params().get("id")))));
+    }
+
+    private CompletionStage<HttpResponse> waiting(Work work) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return work.answer();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException("the file of tokens cannot be written", e);
+                    }
+                },
+                blocking);
+    }
+
+    /** How many it may have at once; 0 where that is not said. */
+    private static int most(JsonBody body, String field) {
+        int most = body.integer(field, 0);
+        if (most < 0) {
+            throw JsonBody.malformed(field + " is " + most, "Give 1 or more, or leave it out for any number");
+        }
+        return most;
+    }
+
+    private static long uploadBytes(JsonNode given) {
+        boolean absent = given.isMissingNode() || given.isNull();
+        if (!absent && !(given.isIntegralNumber() && given.canConvertToLong() && given.longValue() > 0)) {
+            throw JsonBody.malformed(
+                    "upload_bytes is not a whole number above 0", "Give one, or leave it out for steel.uploads.quota");
+        }
+        return given.asLong();
+    }
+
+    private static Role role(String word) {
+        for (Role role : Role.values()) {
+            if (role.word().equals(word)) {
+                return role;
+            }
+        }
+        throw JsonBody.malformed(
+                "the role is " + (word == null ? "missing" : "'" + word + "'"),
+                "Give viewer, submitter, operator or admin");
+    }
+
+    private static ObjectNode json(TokenEntry entry) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("id", entry.id())
+                .put("name", entry.name())
+                .put("role", entry.role().word())
+                .put("created", entry.createdMs() == 0 ? null : time(entry.createdMs()))
+                .put("expires", entry.expiresMs() == Long.MAX_VALUE ? null : time(entry.expiresMs()))
+                .put("made_by", entry.madeBy())
+                .put("jobs", entry.jobs() == 0 ? null : entry.jobs())
+                .put("workers", entry.workers() == 0 ? null : entry.workers())
+                .put("upload_bytes", entry.uploadBytes() == 0 ? null : entry.uploadBytes());
+    }
+
+    private static String time(long ms) {
+        return Instant.ofEpochMilli(ms).toString();
+    }
+}

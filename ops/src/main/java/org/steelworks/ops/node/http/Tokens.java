@@ -1,0 +1,344 @@
+package org.steelworks.ops.node.http;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.InvalidKeyException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobSettings;
+
+/**
+ * Who may do what. Tokens are kept as hashes and compared in constant time; the first one, an administrator's, is made at
+ * the first start of a node for the command line on its machine. Thread-safe; who asks for a token never waits for a disk
+ * or database.
+ *
+ * <p>Once the cluster's database is known, it decides which tokens are valid, and the file is what this node knows of it:
+ * tokens that are known go on working while the database is away.
+ */
+public final class Tokens {
+    private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
+    private static final int SECRET_BYTES = 32;
+    private static final Duration AGREE_EVERY = Duration.ofSeconds(5);
+    /** All are compared at each request. */
+    private static final int MOST = 1000;
+
+    /** Who is asking. */
+    public record Principal(String name, Role role, JobOwner owner) {}
+
+    /** A token that was just made; it is not kept and cannot be shown again. */
+    record Made(String token, TokenEntry entry) {}
+
+    private final TokenFile file;
+    private final Clock clock;
+    private final SecureRandom random;
+    private volatile TokenFile.Stored stored;
+    /** Null before it is known. */
+    private TokenDatabase database;
+
+    private boolean agreed;
+    private boolean away;
+
+    private Tokens(TokenFile file, Clock clock, SecureRandom random, TokenFile.Stored stored) {
+        this.file = file;
+        this.clock = clock;
+        this.random = random;
+        this.stored = stored;
+    }
+
+    /**
+     * Reads the tokens of a node, or makes the first one.
+     *
+     * @throws IOException when the files cannot be read or written
+     */
+    public static Tokens open(Path dir, Clock clock, SecureRandom random) throws IOException {
+        Files.createDirectories(dir);
+        TokenFile file = new TokenFile(dir);
+        TokenFile.Stored stored = file.read();
+        if (stored != null) {
+            return new Tokens(file, clock, random, stored);
+        }
+        Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), List.of()));
+        file.writeAdmin(
+                tokens.make(new JobOwner("admin", 0, 0), Role.ADMIN, null, null).token());
+        return tokens;
+    }
+
+    /** The file with the administrator's token. */
+    public Path tokenFile() {
+        return file.admin();
+    }
+
+    /**
+     * From now on the tokens are those of the cluster: what other control nodes make or revoke counts here within 5 s, as
+     * long as the actor system runs.
+     *
+     * @param node whose file this is
+     */
+    public void shareIn(JobSettings.Database known, String node, ActorSystem<?> system) {
+        // a file of H2 is one node's, and other users of its machine may read it
+        keepIn(new TokenDatabase(known, known.kind() != JobSettings.Database.Kind.H2));
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        Duration.ZERO,
+                        AGREE_EVERY,
+                        () -> agree(node),
+                        system.dispatchers().lookup(DispatcherSelector.blocking()));
+    }
+
+    synchronized void keepIn(TokenDatabase next) {
+        database = next;
+        agreed = false;
+    }
+
+    /** Those that are valid, in the order in which they were made. */
+    List<TokenEntry> valid() {
+        return stored.tokens().stream()
+                .filter(entry -> !entry.expired(clock.millis()))
+                .toList();
+    }
+
+    /** Those that are valid, and the last others that would be if the clock had only jumped. */
+    private List<TokenEntry> kept() {
+        return stored.tokens().stream()
+                .filter(entry -> !entry.forgotten(clock.millis()))
+                .sorted(Comparator.comparingLong(TokenEntry::expiresMs).reversed())
+                .limit(2L * MOST)
+                .sorted(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256))
+                .toList();
+    }
+
+    /** Makes a token with the default upload quota. */
+    Made make(JobOwner owner, Role role, Duration validFor, String madeBy) throws IOException {
+        return make(owner, role, validFor, madeBy, 0);
+    }
+
+    /**
+     * Makes a token. Waits for the database.
+     *
+     * @param owner its name, and what it may have at once
+     * @param validFor null: until it is revoked
+     * @param madeBy who asks for it
+     * @param uploadBytes its upload quota; 0 for the default
+     * @throws ProblemException where the name is taken, there are too many, or the database is away
+     */
+    synchronized Made make(JobOwner owner, Role role, Duration validFor, String madeBy, long uploadBytes)
+            throws IOException {
+        String name = owner.name();
+        List<TokenEntry> entries = new ArrayList<>(kept());
+        List<TokenEntry> valid = valid();
+        if (valid.stream().anyMatch(entry -> entry.name().equals(name))) {
+            throw ErrorCode.TOKEN_REFUSED
+                    .problem(
+                            "there is a token named '" + name + "' already",
+                            "Choose another name, or revoke that token first")
+                    .exception();
+        }
+        if (valid.size() >= MOST) {
+            throw ErrorCode.TOKEN_REFUSED
+                    .problem("there are " + valid.size() + " tokens, and no more can be", "Revoke some")
+                    .exception();
+        }
+        String token = "steel_" + secret(random);
+        long now = clock.millis();
+        long expires = validFor == null ? Long.MAX_VALUE : now + validFor.toMillis();
+        TokenEntry entry = new TokenEntry(
+                name, role, sha256(token), expires, now, madeBy, owner.jobs(), owner.workers(), uploadBytes);
+        inDatabase(known -> known.add(entry));
+        entries.add(entry);
+        keep(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        return new Made(token, entry);
+    }
+
+    /**
+     * Ends a token before its time. Waits for the database.
+     *
+     * @throws ProblemException where there is no such token, it is the last administrator's, or the database is away
+     */
+    synchronized TokenEntry revoke(String id) throws IOException {
+        List<TokenEntry> entries = new ArrayList<>(kept());
+        TokenEntry revoked = valid().stream()
+                .filter(entry -> entry.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> ErrorCode.NO_SUCH_TOKEN
+                        .problem("there is no token " + id, "steel token ls lists them")
+                        .exception());
+        entries.remove(revoked);
+        if (valid().stream().noneMatch(entry -> entry.role() == Role.ADMIN && !entry.equals(revoked))) {
+            throw ErrorCode.TOKEN_REFUSED
+                    .problem(
+                            "the token '" + revoked.name() + "' is the last one of an administrator",
+                            "Make another one with the role admin first")
+                    .exception();
+        }
+        inDatabase(known -> known.revoke(revoked.sha256(), clock.millis()));
+        keep(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        return revoked;
+    }
+
+    /** What changes the database. */
+    @FunctionalInterface
+    private interface Change {
+        void in(TokenDatabase known) throws SQLException;
+    }
+
+    private void inDatabase(Change change) {
+        if (database == null) {
+            return;
+        }
+        try {
+            change.in(database);
+        } catch (SQLException e) {
+            throw ErrorCode.UNAVAILABLE
+                    .problem(
+                            "the database of jobs and tokens does not answer: " + e.getMessage(),
+                            "Try again once it does; tokens that are there go on working")
+                    .exception();
+        }
+    }
+
+    /**
+     * Agrees with the database: what it does not know yet is added to it, what others made or revoked counts here, too.
+     * Waits for it; a failure is logged once, and tried again at the next call.
+     *
+     * @param node whose file this is, as the maker of tokens that have none
+     */
+    synchronized void agree(String node) {
+        if (database == null || (agreed && !database.shared())) {
+            return;
+        }
+        try {
+            TokenDatabase.Known known = database.read();
+            List<TokenEntry> entries = new ArrayList<>();
+            for (TokenEntry own : kept()) {
+                if (!known.valid().containsKey(own.sha256()) && !known.revoked().contains(own.sha256())) {
+                    TokenEntry added = own.madeBy() != null
+                            ? own
+                            : new TokenEntry(
+                                    own.name(),
+                                    own.role(),
+                                    own.sha256(),
+                                    own.expiresMs(),
+                                    own.createdMs(),
+                                    node,
+                                    own.jobs(),
+                                    own.workers(),
+                                    own.uploadBytes());
+                    database.add(added);
+                    entries.add(added);
+                }
+            }
+            known.valid().values().stream()
+                    .filter(entry -> !entry.forgotten(clock.millis()))
+                    .forEach(entries::add);
+            entries.sort(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256));
+            String pageKey = database.shared() ? database.pageKey(stored.pageKey()) : stored.pageKey();
+            keep(new TokenFile.Stored(pageKey, List.copyOf(entries)));
+            if (away) {
+                LOG.info("The database of tokens answers again");
+            }
+            agreed = true;
+            away = false;
+        } catch (SQLException | IOException | RuntimeException e) {
+            if (!away) {
+                LOG.warn(
+                        "Tokens cannot be compared with the database; those known here go on working: {}",
+                        e.toString());
+            }
+            away = true;
+        }
+    }
+
+    private void keep(TokenFile.Stored next) throws IOException {
+        if (!next.equals(stored)) {
+            file.write(next);
+            stored = next;
+        }
+    }
+
+    /** The upload quota of the token with this id, if it has one of its own. */
+    OptionalLong uploadQuota(String id) {
+        return stored.tokens().stream()
+                .filter(entry -> entry.id().equals(id) && entry.uploadBytes() > 0)
+                .mapToLong(TokenEntry::uploadBytes)
+                .findFirst();
+    }
+
+    /** Whose token this is. */
+    public Optional<Principal> byToken(String token) {
+        return find(stored, TokenEntry::sha256, sha256(token));
+    }
+
+    /** Whose page cookie this is; it allows reading only, whatever the role. */
+    public Optional<Principal> byCookie(String cookie) {
+        TokenFile.Stored now = stored;
+        return find(now, entry -> cookieOf(now.pageKey(), entry.sha256()), cookie);
+    }
+
+    /** The cookie for pages of whoever has this token: it cannot be turned back into the token. */
+    public String cookieFor(String token) {
+        return cookieOf(stored.pageKey(), sha256(token));
+    }
+
+    private Optional<Principal> find(TokenFile.Stored now, Function<TokenEntry, String> part, String given) {
+        TokenEntry found = null;
+        for (TokenEntry entry : now.tokens()) {
+            byte[] expected = part.apply(entry).getBytes(StandardCharsets.UTF_8);
+            // No early end: the time must not tell which entry was close.
+            if (MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
+                found = entry;
+            }
+        }
+        return found == null || found.expired(clock.millis())
+                ? Optional.empty()
+                : Optional.of(new Principal(
+                        found.name(),
+                        found.role(),
+                        new JobOwner(
+                                found.name(), found.jobs(), found.workers(), found.id(), found.role() != Role.ADMIN)));
+    }
+
+    private static String cookieOf(String pageKey, String hash) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(pageKey.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            return HexFormat.of().formatHex(mac.doFinal(hash.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException | InvalidKeyException e) {
+            throw new IllegalStateException("This Java runtime has no HmacSHA256", e);
+        }
+    }
+
+    private static String secret(SecureRandom random) {
+        byte[] bytes = new byte[SECRET_BYTES];
+        random.nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    private static String sha256(String token) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8));
+            return HexFormat.of().formatHex(digest);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("This Java runtime has no SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.stream.javadsl.StreamConverters;
+import org.steelworks.core.id.JobId;
+import org.steelworks.ops.jobs.upload.LocalFiles;
+import org.steelworks.ops.jobs.upload.UploadCopies;
+import org.steelworks.ops.jobs.upload.UploadId;
+import org.steelworks.ops.jobs.upload.UploadManifest;
+import org.steelworks.ops.jobs.upload.UploadRefused;
+import org.steelworks.ops.jobs.upload.UploadState;
+import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.jobs.upload.UploadUsers;
+import org.steelworks.ops.jobs.upload.Uploads;
+
+/** A token's uploads: which files need one, begin or continue one, send a file, list them, remove one. */
+final class UploadRoutes {
+    private static final String UPLOADS = "/api/v1/uploads";
+    /** Only silence ends a transfer, through {@code steel.http.idle-timeout}. */
+    private static final Duration NO_DEADLINE = Duration.ofDays(365);
+    /** Each request holds a thread. */
+    private static final int REQUESTS_PER_TOKEN = 32;
+
+    /** A transfer blocks for hours, which the actors' blocking dispatcher must not. Idle threads end by themselves. */
+    private static final Executor THREADS = Executors.newCachedThreadPool(work -> {
+        Thread thread = new Thread(work, "upload");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    @FunctionalInterface
+    private interface Work {
+        ObjectNode answer(Call call) throws IOException;
+    }
+
+    private final Map<String, AtomicInteger> requests = new ConcurrentHashMap<>();
+    private final ActorSystem<?> system;
+    private final UploadStore store;
+    private final UploadUsers users;
+    private final UploadCopies copies;
+    private final Tokens tokens;
+    private final Confinement confinement;
+
+    UploadRoutes(Uploads uploads, Tokens tokens, Confinement confinement) {
+        this.system = uploads.users().system();
+        this.store = uploads.store();
+        this.users = uploads.users();
+        this.copies = uploads.copies();
+        this.tokens = tokens;
+        this.confinement = confinement;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.get(UPLOADS, Role.SUBMITTER, blocking(this::list)),
+                Endpoint.streamed("POST", UPLOADS, Role.SUBMITTER, blocking(this::declare)),
+                Endpoint.get(UPLOADS + "/in-place", Role.SUBMITTER, this::inPlace),
+                Endpoint.streamed("PUT", UPLOADS + "/{id}/files/{hash}", Role.SUBMITTER, blocking(this::receive)),
+                Endpoint.delete(UPLOADS + "/{id}", Role.SUBMITTER, blocking(this::remove)));
+    }
+
+    private Endpoint.Handler blocking(Work work) {
+        return call -> {
+            AtomicInteger open = requests.computeIfAbsent(space(call), first -> new AtomicInteger());
+            if (open.incrementAndGet() > REQUESTS_PER_TOKEN) {
+                open.decrementAndGet();
+                throw ErrorCode.UNAVAILABLE
+                        .problem("this token has " + REQUESTS_PER_TOKEN + " open upload requests", "Try again later")
+                        .exception();
+            }
+            CompletionStage<HttpResponse> answer = CompletableFuture.supplyAsync(() -> answer(work, call), THREADS);
+            return answer.whenComplete((response, failure) -> open.decrementAndGet());
+        };
+    }
+
+    private static HttpResponse answer(Work work, Call call) {
+        try {
+            return Answers.json(200, work.answer(call));
+        } catch (UploadRefused e) {
+            ErrorCode code =
+                    switch (e.reason()) {
+                        case INVALID -> ErrorCode.MALFORMED;
+                        case UNKNOWN -> ErrorCode.NO_SUCH_UPLOAD;
+                        case QUOTA -> ErrorCode.UPLOAD_QUOTA;
+                        case DISK_FULL -> ErrorCode.DISK_FULL;
+                        case WRONG_CONTENT -> ErrorCode.WRONG_CONTENT;
+                        case CONFLICT -> ErrorCode.UPLOAD_CONFLICT;
+                        case BROKEN_OFF -> ErrorCode.TOO_SLOW;
+                        case UNAVAILABLE -> ErrorCode.UNAVAILABLE;
+                    };
+            throw code.problem(e.getMessage(), e.hint()).exception();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String space(Call call) {
+        return UploadId.spaceOf(call.principal().owner().token());
+    }
+
+    private static UploadId upload(Call call) throws UploadRefused {
+        String id = call.params().get("id");
+        if (!UploadId.isId(id)) {
+            throw UploadStore.unknown(id);
+        }
+        return new UploadId(space(call), id);
+    }
+
+    private long quota(Call call) {
+        return tokens.uploadQuota(call.principal().owner().token())
+                .orElse(store.settings().quota());
+    }
+
+    private InputStream body(Call call) {
+        return call.request()
+                .entity()
+                .withoutSizeLimit()
+                .getDataBytes()
+                .runWith(StreamConverters.asInputStream(NO_DEADLINE), system);
+    }
+
+    private static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+
+    private ObjectNode declare(Call call) throws IOException {
+        UploadManifest manifest;
+        try (InputStream body = body(call)) {
+            manifest = UploadManifest.read(body);
+        }
+        UploadState state = store.declare(space(call), manifest, quota(call));
+        boolean arrived = state.missing().isEmpty();
+        boolean complete = arrived && copies.spread(state.upload());
+        ObjectNode told = object().put("id", state.upload().id())
+                .put("path", state.path().toString())
+                .put("complete", complete)
+                .put("busy", state.busy() || (arrived && !complete));
+        ArrayNode missing = told.putArray("missing");
+        state.missing().forEach(one -> missing.addObject()
+                .put("path", one.file().path())
+                .put("sha256", one.file().sha256())
+                .put("bytes", one.file().bytes())
+                .put("offset", one.offset()));
+        return told;
+    }
+
+    private ObjectNode receive(Call call) throws IOException {
+        try (InputStream body = body(call)) {
+            UploadId upload = upload(call);
+            long offset = call.number("offset", 0, 0, Long.MAX_VALUE / 2);
+            long length = call.request()
+                    .entity()
+                    .getContentLengthOption()
+                    .orElseThrow(() -> JsonBody.malformed("the body has no Content-Length", "Send that header"));
+            String sha256 = call.params().get("hash");
+            store.receive(upload, sha256, offset + length, offset, body);
+            // the end of the stream keeps the connection open for the next file
+            var unused = body.read();
+            return object().put("sha256", sha256).put("bytes", offset + length);
+        }
+    }
+
+    /** A path that the token may not read is answered like one that does not exist. */
+    private CompletionStage<HttpResponse> inPlace(Call call) {
+        if (!call.query().containsKey("path")) {
+            throw JsonBody.malformed("the query parameter path is missing", "Give an absolute path");
+        }
+        Path path = JsonBody.absolute(call.query().get("path"));
+        return confinement
+                .check(call, () -> true, access -> access.reads().allows(path))
+                .thenCompose(
+                        allowed -> blocking(same -> seen(same, path, allowed)).handle(call));
+    }
+
+    private ObjectNode seen(Call call, Path path, boolean allowed) {
+        boolean readable = allowed && Files.isReadable(path);
+        String identity = readable ? LocalFiles.identity(path) : "";
+        boolean same = !identity.isEmpty() && identity.equals(call.query().get("identity"));
+        return object().put("readable", readable)
+                .put("same_file", same)
+                .put("listing", readable && !same ? listing(path) : null)
+                .put("quota_bytes", quota(call));
+    }
+
+    private static String listing(Path path) {
+        try {
+            return LocalFiles.list(path, UploadManifest.MAX_FILES).listing();
+        } catch (IOException e) {
+            // the client then has nothing to compare, and uploads its own files
+            return null;
+        }
+    }
+
+    private ObjectNode list(Call call) throws IOException {
+        UploadStore.Usage usage = store.usage(space(call));
+        Map<UploadId, List<JobId>> needed = usage.uploads().isEmpty() ? Map.of() : users.find();
+        ObjectNode told = object().put("quota_bytes", quota(call)).put("used_bytes", usage.bytes());
+        ArrayNode list = told.putArray("uploads");
+        for (UploadStore.Stored upload : usage.uploads()) {
+            List<JobId> jobs = needed.getOrDefault(upload.upload(), List.of());
+            String expires = upload.lastUse()
+                    .plus(store.settings().expireAfter())
+                    .truncatedTo(ChronoUnit.SECONDS)
+                    .toString();
+            ArrayNode ids = list.addObject()
+                    .put("id", upload.upload().id())
+                    .put("name", upload.name())
+                    .put("files", upload.files())
+                    .put("bytes", upload.bytes())
+                    .put("complete", upload.complete())
+                    .put("expires", jobs.isEmpty() ? expires : null)
+                    .putArray("jobs");
+            jobs.forEach(job -> ids.add(job.value()));
+        }
+        return told;
+    }
+
+    private ObjectNode remove(Call call) throws IOException {
+        UploadId upload = upload(call);
+        List<JobId> jobs = users.find().getOrDefault(upload, List.of());
+        if (!jobs.isEmpty()) {
+            throw new UploadRefused(
+                    UploadRefused.Reason.CONFLICT,
+                    "job " + jobs.get(0) + " needs upload " + upload.id() + " to run or resume",
+                    "Wait until it has succeeded, or have an operator delete it");
+        }
+        store.remove(upload);
+        copies.remove(upload);
+        return object().put("id", upload.id());
+    }
+}

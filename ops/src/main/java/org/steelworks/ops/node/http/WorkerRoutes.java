@@ -1,0 +1,83 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.steelworks.ops.node.process.WorkerControl;
+import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.node.status.WorkerView;
+
+/** What people ask of worker processes: start one anew, have those of a node leave their runs, dismiss a lost node. */
+final class WorkerRoutes {
+    /** So many names fit into a sentence. */
+    private static final int FEW = 20;
+
+    private final ActorSystem<?> system;
+    private final ClusterStateSource state;
+
+    WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
+        this.system = system;
+        this.state = state;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.post("/api/v1/workers/{worker}/restart", Role.OPERATOR, this::restart),
+                Endpoint.post("/api/v1/nodes/{node}/drain", Role.OPERATOR, this::drain),
+                Endpoint.post("/api/v1/nodes/{node}/dismiss", Role.OPERATOR, this::dismiss));
+    }
+
+    private CompletionStage<HttpResponse> restart(Call call) {
+        String worker = call.params().get("worker");
+        return WorkerControl.restart(system, worker)
+                .thenCompose(answer -> told(answer, "worker", worker, WorkerView::id));
+    }
+
+    private CompletionStage<HttpResponse> drain(Call call) {
+        String node = call.params().get("node");
+        boolean drained = JsonBody.of(call).flag("drained", null);
+        return WorkerControl.drain(system, node, drained)
+                .thenCompose(answer -> told(answer, "node", node, WorkerView::node));
+    }
+
+    private CompletionStage<HttpResponse> dismiss(Call call) {
+        String node = call.params().get("node");
+        return state.dismiss(node).thenApply(dismissed -> {
+            if (!dismissed) {
+                throw ErrorCode.NO_SUCH_WORKER
+                        .problem(
+                                "no node named " + node + " is missing",
+                                "Only a missing node can be dismissed; steel status lists them")
+                        .exception();
+            }
+            return Answers.json(200, JsonNodeFactory.instance.objectNode().put("node", node));
+        });
+    }
+
+    private CompletionStage<HttpResponse> told(
+            WorkerControl.Answer answer, String what, String name, Function<WorkerView, String> names) {
+        return state.snapshot().thenApply(snapshot -> {
+            if (!answer.done()) {
+                List<String> known = snapshot.workers().stream()
+                        .map(names)
+                        .distinct()
+                        .sorted()
+                        .toList();
+                ErrorCode code = known.contains(name) ? ErrorCode.WORKER_REFUSED : ErrorCode.NO_SUCH_WORKER;
+                throw code.problem(answer.reason(), hint(code, known)).exception();
+            }
+            return Answers.json(
+                    202, JsonNodeFactory.instance.objectNode().put(what, name).put("reason", answer.reason()));
+        });
+    }
+
+    private static String hint(ErrorCode code, List<String> known) {
+        String all = "GET /api/v1/status lists workers with their nodes";
+        return code == ErrorCode.NO_SUCH_WORKER && !known.isEmpty() && known.size() <= FEW
+                ? "There is " + String.join(", ", known) + "; " + all
+                : all;
+    }
+}

@@ -1,0 +1,122 @@
+package org.steelworks.ops.node.metrics;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+
+/**
+ * Measures what jobs themselves do not: how long they waited in the queue, and what the operators of cleanings that run
+ * on this node did. Reads files: spawn on the blocking dispatcher.
+ */
+public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
+    /** Messages. */
+    public sealed interface Command {}
+
+    /** A cleaning on this node got further. */
+    public record Cleaned(String job) implements Command {}
+
+    private record Changed(JobView job) implements Command {}
+
+    /** A cleaning, and what was counted of it. */
+    private static final class Cleaning {
+        private final OperatorCounts counts;
+        private List<OperatorCounts.Count> told = List.of();
+
+        Cleaning(Path dir) {
+            this.counts = new OperatorCounts(dir);
+        }
+    }
+
+    private final Meters meters;
+    private final long startedMs;
+    private final Map<String, Long> queuedMs = new HashMap<>();
+    private final Map<String, JobState> states = new HashMap<>();
+    private final Map<String, Path> dirs = new HashMap<>();
+    private final Map<String, Cleaning> cleanings = new HashMap<>();
+
+    private JobMeters(ActorContext<Command> context, Meters meters, Clock clock) {
+        super(context);
+        this.meters = meters;
+        this.startedMs = clock.millis();
+        ActorRef<JobView> views = context.messageAdapter(JobView.class, Changed::new);
+        context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, views));
+    }
+
+    /** One per control node. */
+    public static Behavior<Command> create(Meters meters, Clock clock) {
+        return Behaviors.setup(context -> new JobMeters(context, meters, clock));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Changed.class, this::onChanged)
+                .onMessage(Cleaned.class, this::onCleaned)
+                .build();
+    }
+
+    private Behavior<Command> onChanged(Changed changed) {
+        JobView job = changed.job();
+        String id = job.id().value();
+        JobState before = job.deleted() ? states.remove(id) : states.put(id, job.state());
+        if (job.state() == JobState.QUEUED) {
+            queuedMs.putIfAbsent(id, job.changedMs());
+        } else {
+            Long since = queuedMs.remove(id);
+            boolean unseen = before == null && job.submittedMs() >= startedMs;
+            if (job.state().active() && (since != null || unseen)) {
+                meters.queued(Math.max(0, job.changedMs() - (since == null ? job.submittedMs() : since)) / 1000.0);
+            }
+        }
+        if (job.state().active()) {
+            dirs.put(id, Path.of(job.dir()));
+        } else if (dirs.remove(id) != null && cleanings.containsKey(id)) {
+            count(id);
+            cleanings.remove(id);
+        }
+        return this;
+    }
+
+    private Behavior<Command> onCleaned(Cleaned cleaned) {
+        Path dir = dirs.get(cleaned.job());
+        if (dir != null) {
+            cleanings.computeIfAbsent(cleaned.job(), job -> new Cleaning(dir));
+            count(cleaned.job());
+        }
+        return this;
+    }
+
+    private void count(String job) {
+        Cleaning cleaning = cleanings.get(job);
+        try {
+            List<OperatorCounts.Count> now = cleaning.counts.now();
+            for (OperatorCounts.Count more : OperatorCounts.more(cleaning.told, now)) {
+                meters.documents(more.name(), "kept", more.out());
+                meters.documents(
+                        more.name(),
+                        more.name().equals(OperatorCounts.READ) ? "quarantined" : "dropped",
+                        more.in() - more.out());
+            }
+            cleaning.told = now;
+        } catch (JsonProcessingException e) {
+            getContext().getLog().warn("what the operators of job {} did cannot be read: {}", job, e.getMessage());
+        } catch (IOException e) {
+            // the units' folder goes when all are done, also while it is looked at; the report has the same
+            getContext().getLog().debug("what the operators of job {} did is looked at again", job, e);
+        }
+    }
+}

@@ -1,0 +1,402 @@
+package org.steelworks.ops.node.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.FunctionTimer;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.jobs.curves.StepListener;
+import org.steelworks.ops.jobs.curves.StepMetrics;
+import org.steelworks.ops.jobs.health.ActorView;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.Attention;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.KnownNode;
+import org.steelworks.ops.node.status.RunFacts;
+import org.steelworks.ops.node.status.WorkerView;
+
+/**
+ * The node's Prometheus meters, base units. Labels have few values: roles, nodes, states, active jobs; never an actor's
+ * path or a worker's id. Thread-safe.
+ */
+public final class Meters implements StepListener {
+    private static final int MAX_ACTORS = 20_000;
+    private static final String DEAD = "Messages without a receiver";
+    private static final String UNHANDLED = "Messages that their actor did not handle";
+
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final Map<String, MultiGauge> gauges = new HashMap<>();
+    private final Map<String, Integer> restarts = new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
+            return size() > MAX_ACTORS;
+        }
+    };
+    private final AtomicReference<Map<String, StepMetrics>> lastSteps = new AtomicReference<>(Map.of());
+    private final Map<String, Effort> efforts = new ConcurrentHashMap<>();
+    private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
+    private final Map<String, ActorView> handled = new HashMap<>();
+    private final Map<Tags, Work> work = new HashMap<>();
+    private final AtomicReference<PeerDoubt> peers = new AtomicReference<>();
+
+    /** How much of a run's time went into steps that count. */
+    private static final class Effort {
+        private long beganNs = Long.MAX_VALUE;
+        private double seconds;
+
+        /** Steps may be told late and many at once: the run began no later than their time says. */
+        synchronized void worked(double more, long nowNs) {
+            seconds += more;
+            beganNs = Math.min(beganNs, nowNs - Math.round(seconds * 1e9));
+        }
+
+        synchronized double ratio(long nowNs) {
+            return Math.min(1, seconds * 1e9 / Math.max(1, nowNs - beganNs));
+        }
+    }
+
+    /** Messages that actors of one role handled, and the time they took. */
+    private static final class Work {
+        private long count;
+        private double seconds;
+    }
+
+    public Meters() {
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        // a counter that is not there is no zero to those who watch it
+        staleFrames(0);
+        letters("steel.dead.letters", DEAD).increment(0);
+        letters("steel.unhandled", UNHANDLED).increment(0);
+    }
+
+    /** Where to ask how much this node doubts others. */
+    public void peers(PeerDoubt doubt) {
+        peers.set(doubt);
+    }
+
+    /** A stable step of a job's run. */
+    @Override
+    public void step(String job, StepMetrics metrics) {
+        efforts.computeIfAbsent(job, key -> new Effort()).worked(metrics.seconds(), System.nanoTime());
+        Counter.builder("steel.train.tokens")
+                .description("Tokens of stable steps")
+                .tags("job", job)
+                .register(registry)
+                .increment(metrics.tokens());
+        Timer.builder("steel.train.step")
+                .description("Duration of a step")
+                .tags("job", job)
+                .register(registry)
+                .record(nanos(metrics.seconds()));
+        lastSteps.updateAndGet(before -> {
+            Map<String, StepMetrics> next = new TreeMap<>(before);
+            next.put(job, metrics);
+            return next;
+        });
+    }
+
+    /** A run ended: its meters go. */
+    @Override
+    public void ended(String job) {
+        efforts.remove(job);
+        lastSteps.updateAndGet(before -> {
+            Map<String, StepMetrics> next = new TreeMap<>(before);
+            next.remove(job);
+            return next;
+        });
+        registry.getMeters().stream()
+                .filter(meter -> job.equals(meter.getId().getTag("job")))
+                .forEach(registry::remove);
+    }
+
+    /** From a worker's exit to the next decided step. */
+    public void recovery(double seconds) {
+        timer("steel.recovery", "From a worker's exit to the next decided step", seconds);
+    }
+
+    /** From the start of a checkpoint to its manifest. */
+    public void checkpoint(double seconds) {
+        timer("steel.checkpoint", "From the start of a checkpoint to its manifest", seconds);
+    }
+
+    /** From a submit or resume to the start. */
+    public void queued(double seconds) {
+        timer("steel.job.queue", "How long jobs that started had waited", seconds);
+    }
+
+    /** A message from or to another process: {@code direction} is {@code in} or {@code out}. */
+    void remoteMessage(String direction, int bytes, long nanos) {
+        DistributionSummary.builder("steel.remote.message.bytes")
+                .description("Sizes of messages between processes")
+                .tags("direction", direction)
+                .register(registry)
+                .record(bytes);
+        Timer.builder("steel.serialization")
+                .description("Time to write and read messages between processes")
+                .tags("direction", direction)
+                .register(registry)
+                .record(Duration.ofNanos(nanos));
+    }
+
+    /** Tensors of libtorch that a worker's process has open now. */
+    public void nativeArrays(String worker, long count) {
+        nativeArrays.put(worker, (double) count);
+    }
+
+    private void timer(String name, String description, double seconds) {
+        Timer.builder(name).description(description).register(registry).record(nanos(seconds));
+    }
+
+    private static Duration nanos(double seconds) {
+        return Duration.ofNanos(Math.round(seconds * 1e9));
+    }
+
+    /** Frames of an old generation that were dropped. */
+    public void staleFrames(long count) {
+        counter("steel.stale.frames", "Frames of an old generation, dropped", Tags.empty())
+                .increment(count);
+    }
+
+    /** Messages without a receiver. */
+    public void deadLetter() {
+        letters("steel.dead.letters", DEAD).increment();
+    }
+
+    /** Messages that an actor did not handle. */
+    public void unhandled() {
+        letters("steel.unhandled", UNHANDLED).increment();
+    }
+
+    /** Documents of a cleaning run: {@code result} is {@code kept}, {@code dropped} or {@code quarantined}. */
+    public void documents(String operator, String result, long count) {
+        counter("steel.data.documents", "Documents that passed an operator", Tags.of("op", operator, "result", result))
+                .increment(count);
+    }
+
+    private Counter letters(String name, String description) {
+        return counter(name, description, Tags.empty());
+    }
+
+    private Counter counter(String name, String description, Tags tags) {
+        return Counter.builder(name).description(description).tags(tags).register(registry);
+    }
+
+    /** All meters in Prometheus' text format, those of the cluster as of the snapshot. */
+    public synchronized String scrape(ClusterSnapshot snapshot) {
+        cluster(snapshot);
+        attentions(snapshot.attentions());
+        nodes(snapshot.nodes());
+        actors(snapshot.actors());
+        checkpoints(snapshot);
+        runs();
+        return registry.scrape();
+    }
+
+    private void cluster(ClusterSnapshot snapshot) {
+        Map<Tags, Double> members = new HashMap<>();
+        double unreachable = 0;
+        for (ClusterView.Member member : snapshot.members()) {
+            members.merge(Tags.of("status", member.status()), 1.0, Double::sum);
+            unreachable += member.reachable() ? 0 : 1;
+        }
+        rows("steel.cluster.members", "Members of the cluster", members);
+        rows("steel.cluster.unreachable", "Members without heartbeat", Map.of(Tags.empty(), unreachable));
+        double lost = snapshot.missing().stream()
+                .filter(node -> node.state() == KnownNode.State.LOST)
+                .count();
+        rows("steel.cluster.lost", "Nodes that disappeared without leaving the cluster", Map.of(Tags.empty(), lost));
+        Map<Tags, Double> jobs = new HashMap<>();
+        for (JobState state : JobState.values()) {
+            jobs.put(Tags.of("state", word(state)), 0.0);
+        }
+        Map<Tags, Double> generations = new HashMap<>();
+        Map<Tags, Double> lostSteps = new HashMap<>();
+        for (JobView job : snapshot.jobs()) {
+            jobs.merge(Tags.of("state", word(job.state())), 1.0, Double::sum);
+            if (job.state().active()) {
+                generations.put(Tags.of("job", job.id().value()), (double) job.generation());
+                lostSteps.put(Tags.of("job", job.id().value()), (double) job.lostSteps());
+            }
+        }
+        rows("steel.job.state", "Jobs by state", jobs);
+        rows("steel.generation", "Membership version of a run", generations);
+        rows("steel.train.lost.steps", "Steps that a job lost in rollbacks", lostSteps);
+        Map<Tags, Double> workers = new HashMap<>();
+        for (WorkerView worker : snapshot.workers()) {
+            workers.merge(Tags.of("node", worker.node(), "state", word(worker.state())), 1.0, Double::sum);
+        }
+        rows("steel.workers", "Workers by node and state", workers);
+    }
+
+    private void attentions(List<Attention> attentions) {
+        Map<Tags, Double> kinds = new HashMap<>();
+        for (Attention.Kind kind : Attention.Kind.values()) {
+            kinds.put(kind(kind), 0.0);
+        }
+        attentions.forEach(one -> kinds.merge(kind(one.kind()), 1.0, Double::sum));
+        rows("steel.attention", "Ways in which the cluster needs a person now", kinds);
+        PeerDoubt doubt = peers.get();
+        Map<Tags, Double> phi = new HashMap<>();
+        if (doubt != null) {
+            doubt.phi().forEach((peer, value) -> phi.put(Tags.of("peer", peer), value));
+        }
+        rows("steel.failure.detector.phi", "How much this node doubts that a peer lives", phi);
+    }
+
+    private static Tags kind(Attention.Kind kind) {
+        return Tags.of("kind", kind.key(), "severity", word(kind.severity()));
+    }
+
+    private void nodes(List<NodeFigures> nodes) {
+        Map<Tags, Double> busy = new HashMap<>();
+        Map<Tags, Double> memory = new HashMap<>();
+        Map<Tags, Double> disks = new HashMap<>();
+        Map<Tags, Double> gpus = new HashMap<>();
+        Map<Tags, Double> gpuMemory = new HashMap<>();
+        for (NodeFigures node : nodes) {
+            if (node.busy() != null) {
+                busy.put(Tags.of("node", node.node()), node.busy());
+            }
+            memory.put(Tags.of("node", node.node()), (double) node.memoryFree());
+            node.disks()
+                    .forEach(
+                            disk -> disks.put(Tags.of("node", node.node(), "path", disk.path()), (double) disk.free()));
+            node.devices().forEach(device -> {
+                Tags tags = Tags.of("node", node.node(), "gpu", device.name());
+                gpus.put(tags, device.busy());
+                gpuMemory.put(tags, (double) device.memoryUsed());
+            });
+        }
+        rows("steel.node.cpu.ratio", "Share of a machine's cores that work", busy);
+        rows("steel.node.memory.free.bytes", "Memory that programs can still have", memory);
+        rows("steel.node.disk.free.bytes", "Room on the file systems of a node and its runs", disks);
+        rows("steel.gpu.utilization.ratio", "Share of the time that a device computes", gpus);
+        rows("steel.gpu.memory.used.bytes", "Memory of a device in use", gpuMemory);
+    }
+
+    private void checkpoints(ClusterSnapshot snapshot) {
+        Map<Tags, Double> ages = new HashMap<>();
+        for (JobView job : snapshot.jobs()) {
+            RunFacts run = snapshot.runs().get(job.id().value());
+            if (run != null && run.checkpointMs() != 0 && job.state().active()) {
+                ages.put(Tags.of("job", job.id().value()), (snapshot.takenMs() - run.checkpointMs()) / 1000.0);
+            }
+        }
+        rows("steel.checkpoint.age.seconds", "Time since a run's newest checkpoint", ages);
+    }
+
+    private void actors(List<ActorView> actors) {
+        Map<Tags, Double> mailboxes = new HashMap<>();
+        Map<Tags, Double> oldest = new HashMap<>();
+        Map<Tags, Double> progress = new HashMap<>();
+        for (ActorView actor : actors) {
+            Tags tags = Tags.of("role", actor.role(), "node", actor.node());
+            mailboxes.merge(tags, (double) actor.mailbox(), Double::sum);
+            oldest.merge(tags, actor.oldestMs() / 1000.0, Double::max);
+            restarted(actor);
+            worked(tags, actor);
+            progress.merge(tags, actor.progressMs() / 1000.0, Double::max);
+        }
+        rows("steel.actor.mailbox.messages", "Messages that wait", mailboxes);
+        rows("steel.actor.mailbox.oldest.seconds", "How long the first message that waits has waited", oldest);
+        Set<String> there =
+                actors.stream().map(actor -> actor.node() + actor.path()).collect(Collectors.toSet());
+        handled.keySet().retainAll(there);
+        rows("steel.actor.last.progress.timestamp.seconds", "Last handled message, seconds since 1970", progress);
+    }
+
+    /** Adds what an actor did since the last look, so that the sum of its role never falls. */
+    private void worked(Tags tags, ActorView actor) {
+        ActorView before = handled.put(actor.node() + actor.path(), actor);
+        Work sum = work.computeIfAbsent(tags, key -> {
+            Work none = new Work();
+            FunctionTimer.builder(
+                            "steel.actor.processing", none, one -> one.count, one -> one.seconds, TimeUnit.SECONDS)
+                    .description("Messages that actors handled, and the time they took")
+                    .tags(key)
+                    .register(registry);
+            return none;
+        });
+        boolean same = before != null && before.handled() <= actor.handled();
+        sum.count += actor.handled() - (same ? before.handled() : 0);
+        sum.seconds += Math.max(0, actor.busySeconds() - (same ? before.busySeconds() : 0));
+    }
+
+    /** Restarts are counted from what the snapshot has grown by, so that the counter outlives the actor. */
+    private void restarted(ActorView actor) {
+        String key = actor.node() + actor.path();
+        int before = restarts.getOrDefault(key, 0);
+        if (actor.restarts() > before) {
+            counter("steel.actor.restarts", "Restarts of actors", Tags.of("role", actor.role(), "cause", cause(actor)))
+                    .increment(actor.restarts() - before);
+        }
+        restarts.put(key, actor.restarts());
+    }
+
+    /** The class of an actor's last failure, without package and message: few different ones. */
+    private static String cause(ActorView actor) {
+        String failure = actor.lastFailure() == null ? "unknown" : actor.lastFailure();
+        int end = failure.indexOf(':');
+        String type = end < 0 ? failure : failure.substring(0, end);
+        String name = type.substring(type.lastIndexOf('.') + 1);
+        return name.matches("[A-Za-z0-9$_]{1,60}") ? name : "other";
+    }
+
+    private void runs() {
+        Map<Tags, Double> loss = new HashMap<>();
+        Map<Tags, Double> mfu = new HashMap<>();
+        lastSteps.get().forEach((job, metrics) -> {
+            loss.put(Tags.of("job", job), metrics.loss());
+            if (metrics.mfu() != null) {
+                mfu.put(Tags.of("job", job), metrics.mfu());
+            }
+        });
+        Map<Tags, Double> goodput = new HashMap<>();
+        long now = System.nanoTime();
+        efforts.forEach((job, effort) -> goodput.put(Tags.of("job", job), effort.ratio(now)));
+        rows("steel.train.goodput.ratio", "Share of a run's time that went into steps that count", goodput);
+        double arrays =
+                nativeArrays.values().stream().mapToDouble(Double::doubleValue).sum();
+        rows("steel.native.arrays", "Tensors that this node's workers have open", Map.of(Tags.empty(), arrays));
+        rows("steel.train.loss", "Loss of the last stable step", loss);
+        rows("steel.train.mfu.ratio", "Share of the device's peak that the model used", mfu);
+    }
+
+    private void rows(String name, String description, Map<Tags, Double> values) {
+        MultiGauge gauge = gauges.computeIfAbsent(
+                name, key -> MultiGauge.builder(key).description(description).register(registry));
+        List<MultiGauge.Row<?>> rows = values.entrySet().stream()
+                .<MultiGauge.Row<?>>map(entry -> MultiGauge.Row.of(entry.getKey(), entry.getValue()))
+                .toList();
+        gauge.register(rows, true);
+    }
+
+    private static String word(Enum<?> state) {
+        return state.name().toLowerCase(Locale.ROOT);
+    }
+}

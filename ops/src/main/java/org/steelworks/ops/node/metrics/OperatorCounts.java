@@ -1,0 +1,161 @@
+package org.steelworks.ops.node.metrics;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What each operator of one cleaning did so far: from the lines that its finished units left, which are read once, and in
+ * the end from its report. Blocks on the disk; not thread-safe.
+ */
+public final class OperatorCounts {
+    /** What stands for the reading of raw records. */
+    public static final String READ = "read";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final YAMLMapper YAML = new YAMLMapper();
+    private static final int MAX_READ = 8 << 20;
+
+    /**
+     * What one operator did.
+     *
+     * @param in documents it was given; of {@link #READ}, records
+     * @param out documents it kept
+     * @param seconds spent in it, added over threads
+     */
+    public record Count(String name, long in, long out, long changed, double seconds) {
+        Count plus(Count more) {
+            return new Count(name, in + more.in, out + more.out, changed + more.changed, seconds + more.seconds);
+        }
+    }
+
+    private final Path job;
+    private final Map<String, Count> counts = new LinkedHashMap<>();
+    private Path units;
+    private long read;
+    private boolean ended;
+
+    /** @param job the job's folder */
+    public OperatorCounts(Path job) {
+        this.job = job;
+    }
+
+    /** In the order of the recipe; empty before the first unit is done. */
+    public List<Count> now() throws IOException {
+        if (!ended) {
+            Path recipe = job.resolve("recipe.resolved.yaml");
+            if (!Files.exists(recipe)) {
+                return List.of();
+            }
+            String out = YAML.readTree(recipe.toFile()).at("/prepare/out").asText("");
+            look(out.isEmpty() || out.equals("null") ? job : Path.of(out));
+        }
+        return List.copyOf(counts.values());
+    }
+
+    private void look(Path out) throws IOException {
+        Path found = unitsIn(out);
+        if (found != null) {
+            if (!found.equals(units) || Files.size(found) < read) {
+                counts.clear();
+                units = found;
+                read = 0;
+            }
+            lines();
+        } else if (Files.exists(out.resolve("report.json"))) {
+            counts.clear();
+            JsonNode report = JSON.readTree(out.resolve("report.json").toFile());
+            add(
+                    report.path("documents_in").asLong(),
+                    report.path("documents_quarantined").asLong());
+            report.path("sets").forEach(set -> set.path("operators")
+                    .forEach(operator -> add(operator, operator.path("seconds").asDouble())));
+            ended = true;
+        }
+    }
+
+    private static Path unitsIn(Path out) throws IOException {
+        if (!Files.isDirectory(out)) {
+            return null;
+        }
+        try (Stream<Path> files = Files.list(out)) {
+            return files.filter(file -> file.getFileName().toString().matches("\\.prepare-[0-9a-f]{32}"))
+                    .map(folder -> folder.resolve("units.jsonl"))
+                    .filter(Files::exists)
+                    .findFirst()
+                    .orElse(null);
+        }
+    }
+
+    /** Takes the whole lines that are new, at most {@link #MAX_READ} at a time. */
+    private void lines() throws IOException {
+        byte[] bytes;
+        try (RandomAccessFile file = new RandomAccessFile(units.toFile(), "r")) {
+            file.seek(read);
+            bytes = new byte[(int) Math.min(MAX_READ, file.length() - read)];
+            file.readFully(bytes);
+        }
+        int end = bytes.length;
+        while (end > 0 && bytes[end - 1] != '\n') {
+            end--;
+        }
+        read += end;
+        for (String line : new String(bytes, 0, end, StandardCharsets.UTF_8).split("\n")) {
+            if (!line.isBlank()) {
+                JsonNode tally = JSON.readTree(line).path("tally");
+                if (tally.isObject()) {
+                    add(
+                            tally.path("documents").asLong(),
+                            tally.path("quarantined").asLong());
+                    tally.path("operators")
+                            .forEach(operator ->
+                                    add(operator, operator.path("nanos").asLong() / 1e9));
+                }
+            }
+        }
+    }
+
+    private void add(long documents, long quarantined) {
+        add(new Count(READ, documents + quarantined, documents, 0, 0));
+    }
+
+    private void add(JsonNode operator, double seconds) {
+        add(new Count(
+                operator.path("name").asText(),
+                operator.path("in").asLong(),
+                operator.path("out").asLong(),
+                operator.path("changed").asLong(),
+                seconds));
+    }
+
+    private void add(Count count) {
+        counts.merge(count.name(), count, Count::plus);
+    }
+
+    /** What {@code now} has more than {@code before}, by operator. */
+    static List<Count> more(List<Count> before, List<Count> now) {
+        Map<String, Count> known = new LinkedHashMap<>();
+        before.forEach(count -> known.put(count.name(), count));
+        List<Count> more = new ArrayList<>();
+        for (Count count : now) {
+            Count was = known.getOrDefault(count.name(), new Count(count.name(), 0, 0, 0, 0));
+            more.add(new Count(
+                    count.name(),
+                    Math.max(0, count.in() - was.in()),
+                    Math.max(0, count.out() - was.out()),
+                    Math.max(0, count.changed() - was.changed()),
+                    Math.max(0, count.seconds() - was.seconds())));
+        }
+        return more;
+    }
+}

@@ -1,0 +1,32 @@
+package org.steelworks.ops.node.metrics;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.remote.DefaultFailureDetectorRegistry;
+import org.apache.pekko.remote.PhiAccrualFailureDetector;
+
+/** How much this node doubts that others live: phi of Pekko's failure detector. Any thread. */
+public final class PeerDoubt {
+    private final Cluster cluster;
+
+    public PeerDoubt(ActorSystem<?> system) {
+        this.cluster = Cluster.get(system);
+    }
+
+    /** By address, host and port, of the nodes whose heartbeats come here. */
+    Map<String, Double> phi() {
+        Map<String, Double> phi = new TreeMap<>();
+        if (cluster.failureDetector() instanceof DefaultFailureDetectorRegistry<org.apache.pekko.actor.Address> known) {
+            for (Member member : cluster.state().getMembers()) {
+                var detector = known.failureDetector(member.address());
+                if (detector.isDefined() && detector.get() instanceof PhiAccrualFailureDetector accrual) {
+                    phi.put(member.address().hostPort(), accrual.phi());
+                }
+            }
+        }
+        return phi;
+    }
+}

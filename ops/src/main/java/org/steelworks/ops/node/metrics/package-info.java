@@ -1,0 +1,2 @@
+/** Prometheus metrics of a node. */
+package org.steelworks.ops.node.metrics;

@@ -1,0 +1,38 @@
+package org.steelworks.ops.node.process;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Signals to processes of this machine. */
+public final class Signals {
+    private Signals() {}
+
+    /** Sends one to each, in their order. */
+    public static void send(String signal, List<ProcessHandle> processes) throws IOException {
+        for (ProcessHandle process : processes) {
+            // the id of one that has ended may be another's by now
+            if (process.isAlive()) {
+                send(signal, process.pid());
+            }
+        }
+    }
+
+    /** Sends one; a process that has ended is no error. */
+    public static void send(String signal, long pid) throws IOException {
+        if (ProcessHandle.of(pid).isEmpty()) {
+            return;
+        }
+        Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(pid))
+                .redirectErrorStream(true)
+                .start();
+        try {
+            if (kill.waitFor() != 0 && ProcessHandle.of(pid).isPresent()) {
+                throw new IOException("process " + pid + " does not take the signal " + signal
+                        + ": it is another user's; be that user, or root");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+}

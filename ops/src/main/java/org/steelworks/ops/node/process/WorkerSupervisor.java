@@ -1,0 +1,265 @@
+package org.steelworks.ops.node.process;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.copy.RunCopies;
+
+/**
+ * Owns the worker slots of a node: waits until the processes of an earlier life of the node are gone, then starts one
+ * {@link WorkerActor} per slot. Its end ends all of them; their processes wait in {@link KeptWorkers}.
+ *
+ * <p>Writes the pid file: spawn on the blocking dispatcher.
+ */
+public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Command> {
+
+    /** Workers end within 1 s of their node; those that do not in this time are killed. */
+    private static final Duration OLD_END_WITHIN = Duration.ofSeconds(3);
+
+    /** Messages. */
+    public sealed interface Command {}
+
+    /** Kill a slot's process, as a fault would; answered false where there is no such slot. */
+    public record KillWorker(int slot, ActorRef<Boolean> replyTo) implements Command {}
+
+    /** All slots as they are now. */
+    public record GetSlots(ActorRef<List<SlotStatus>> replyTo) implements Command {}
+
+    private record Changed(SlotStatus status) implements Command {}
+
+    private record OldGone(Throwable failure) implements Command {}
+
+    private record KillOld() implements Command {}
+
+    private record Wished(WorkerControl.Wish wish) implements Command {}
+
+    private final WorkerSettings settings;
+    private final WorkerStreams streams;
+    private final KeptWorkers kept;
+    private final RestartSchedule schedule;
+    private final Clock clock;
+    private final Consumer<SlotStatus> watcher;
+    private final TimerScheduler<Command> timers;
+    private final PidFile pids;
+    private final List<ProcessHandle> old = new ArrayList<>();
+    private final Map<Integer, ActorRef<WorkerActor.Command>> slots = new HashMap<>();
+    private final Map<Integer, SlotStatus> statuses = new HashMap<>();
+    private final RunCopies copies;
+    private final DrainMark mark;
+    private boolean drained;
+
+    /**
+     * The node's worker slots.
+     *
+     * @param streams of the node's media driver
+     * @param kept processes of the node's previous actor system, and those of this one after its end
+     * @param clock wall clock: incarnations grow with it, over restarts of the node too
+     * @param watcher hears of every change on the supervisor's thread; must return at once
+     */
+    public static Behavior<Command> create(
+            WorkerSettings settings,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            Clock clock,
+            Consumer<SlotStatus> watcher) {
+        return create(settings, streams, kept, RestartSchedule.DEFAULT, clock, watcher);
+    }
+
+    static Behavior<Command> create(
+            WorkerSettings settings,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            RestartSchedule schedule,
+            Clock clock,
+            Consumer<SlotStatus> watcher) {
+        return Behaviors.setup(context -> Behaviors.withTimers(
+                timers -> new WorkerSupervisor(context, settings, streams, kept, schedule, clock, watcher, timers)));
+    }
+
+    private WorkerSupervisor(
+            ActorContext<Command> context,
+            WorkerSettings settings,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            RestartSchedule schedule,
+            Clock clock,
+            Consumer<SlotStatus> watcher,
+            TimerScheduler<Command> timers)
+            throws IOException {
+        super(context);
+        this.settings = settings;
+        this.streams = streams;
+        this.kept = kept;
+        this.schedule = schedule;
+        this.clock = clock;
+        this.watcher = watcher;
+        this.timers = timers;
+        this.pids = new PidFile(settings.dir());
+        pids.alive().stream().filter(process -> !kept.has(process.pid())).forEach(old::add);
+        this.copies = new RunCopies(context.getSystem(), settings.dir().resolve("copies"), kept.anyInRun());
+        this.mark = new DrainMark(settings.dir());
+        this.drained = mark.isSet();
+        ActorRef<WorkerControl.Wish> wishes = context.messageAdapter(WorkerControl.Wish.class, Wished::new);
+        context.getSystem().receptionist().tell(Receptionist.register(WorkerControl.key(settings.node()), wishes));
+        awaitOld();
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(OldGone.class, this::onOldGone)
+                .onMessage(KillOld.class, this::onKillOld)
+                .onMessage(Changed.class, this::onChanged)
+                .onMessage(KillWorker.class, this::onKillWorker)
+                .onMessage(Wished.class, this::onWished)
+                .onMessage(GetSlots.class, this::onGetSlots)
+                .build();
+    }
+
+    // ---- the node's earlier life
+
+    private void awaitOld() {
+        if (!old.isEmpty()) {
+            getContext().getLog().info("waiting for {} workers of this node's earlier life", old.size());
+        }
+        CompletionStage<Void> gone =
+                CompletableFuture.allOf(old.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
+        getContext().pipeToSelf(gone, (done, failure) -> new OldGone(failure));
+        timers.startSingleTimer(new KillOld(), OLD_END_WITHIN);
+    }
+
+    private Behavior<Command> onKillOld(KillOld late) {
+        for (ProcessHandle process : old) {
+            if (process.isAlive()) {
+                getContext().getLog().warn("worker pid {} of this node's earlier life is killed", process.pid());
+                process.destroyForcibly();
+            }
+        }
+        return this;
+    }
+
+    private Behavior<Command> onOldGone(OldGone gone) {
+        timers.cancelAll();
+        old.clear();
+        for (int slot = 0; slot < settings.slots(); slot++) {
+            slots.put(slot, spawn(slot));
+        }
+        return this;
+    }
+
+    private ActorRef<WorkerActor.Command> spawn(int slot) {
+        ActorRef<Command> self = getContext().getSelf();
+        Behavior<WorkerActor.Command> worker = Behaviors.supervise(WorkerActor.create(
+                        settings,
+                        streams,
+                        kept,
+                        copies,
+                        slot,
+                        drained,
+                        schedule,
+                        clock,
+                        status -> self.tell(new Changed(status))))
+                .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0));
+        return getContext().spawn(worker, "worker-" + slot, DispatcherSelector.blocking());
+    }
+
+    // ---- slots
+
+    private Behavior<Command> onChanged(Changed changed) throws IOException {
+        SlotStatus status = changed.status();
+        SlotStatus before = statuses.put(status.worker().slot(), status);
+        if (status.pid() != 0 && (before == null || before.pid() != status.pid())) {
+            pids.started(status.worker().slot(), status.pid());
+        }
+        watcher.accept(status);
+        return this;
+    }
+
+    private Behavior<Command> onKillWorker(KillWorker kill) {
+        ActorRef<WorkerActor.Command> slot = slots.get(kill.slot());
+        if (slot != null) {
+            slot.tell(new WorkerActor.Kill(ReasonCode.KILLED_ON_REQUEST.of()));
+        }
+        kill.replyTo().tell(slot != null);
+        return this;
+    }
+
+    // ---- what people ask
+
+    private Behavior<Command> onWished(Wished wished) {
+        if (wished.wish() instanceof WorkerControl.Restart restart) {
+            restart.replyTo().tell(restart(restart.worker()));
+        } else if (wished.wish() instanceof WorkerControl.Drain drain) {
+            drain.replyTo().tell(drain(drain.drained()));
+        } else if (wished.wish() instanceof WorkerControl.Leave leave) {
+            setDrained(true);
+            boolean left =
+                    statuses.values().stream().allMatch(status -> status.run().isEmpty());
+            leave.replyTo()
+                    .tell(new WorkerControl.Answer(left, left ? "no worker is in a run" : "workers are still in runs"));
+        }
+        return this;
+    }
+
+    private WorkerControl.Answer restart(String worker) {
+        ActorRef<WorkerActor.Command> slot = slots.get(WorkerId.parse(worker).slot());
+        if (slot == null) {
+            return new WorkerControl.Answer(
+                    false,
+                    old.isEmpty()
+                            ? "node " + settings.node() + " has no worker " + worker + ", only " + settings.slots()
+                                    + " from w0 on"
+                            : "the workers of " + settings.node() + " start in a moment");
+        }
+        slot.tell(new WorkerActor.Restart());
+        return new WorkerControl.Answer(true, "worker " + worker + " is started anew");
+    }
+
+    private WorkerControl.Answer drain(boolean wanted) {
+        String node = "node " + settings.node();
+        try {
+            mark.set(wanted);
+        } catch (IOException e) {
+            getContext().getLog().error("{} cannot note that it is drained or not", node, e);
+            return new WorkerControl.Answer(false, node + " cannot write to its folder: " + e.getMessage());
+        }
+        setDrained(wanted);
+        return new WorkerControl.Answer(
+                true,
+                wanted
+                        ? "the workers of " + node + " leave their runs and serve none"
+                        : "the workers of " + node + " serve runs");
+    }
+
+    private void setDrained(boolean wanted) {
+        drained = wanted;
+        slots.values().forEach(worker -> worker.tell(new WorkerActor.Drain(wanted)));
+    }
+
+    private Behavior<Command> onGetSlots(GetSlots get) {
+        get.replyTo()
+                .tell(statuses.values().stream()
+                        .sorted((a, b) -> a.worker().compareTo(b.worker()))
+                        .toList());
+        return this;
+    }
+}

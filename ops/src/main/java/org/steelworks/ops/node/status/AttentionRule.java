@@ -1,0 +1,245 @@
+package org.steelworks.ops.node.status;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.Attention.Kind;
+
+/**
+ * Whether the cluster needs a person, and for what: worst first, then the oldest. What mends itself within a minute or so
+ * is left out, so that a name in the list is worth getting up for.
+ */
+final class AttentionRule {
+    /** The scheduler speaks every 5 s. */
+    static final long SCHEDULER_SILENT_MS = 15_000;
+    /** A job may wait so long for something that the cluster mends by itself, such as a worker's restart. */
+    static final long WAITS_MS = 60_000;
+    /** Ends of one worker's process within this time are counted together. */
+    static final long RESTARTS_WITHIN_MS = 600_000;
+
+    /** More than a message takes, also one that waited for a new reader until the next. */
+    private static final long CLOCK_MS = 10_000;
+
+    private static final int MANY_ENDS = 5;
+    private static final long UNREACHABLE_MS = 10_000;
+    private static final long STARTS_MS = 30_000;
+    private static final long STUCK_MS = 120_000;
+    private static final long FIRST_STEP_MS = 600_000;
+    private static final int STUCK_STEPS = 20;
+    private static final long FAILED_FOR_MS = 24 * 3_600_000L;
+    private static final long UNKNOWN_INTERVAL_MS = 2 * 3_600_000L;
+    private static final long GIGABYTE = 1_000_000_000L;
+
+    private final List<Attention> found = new ArrayList<>();
+    private final ClusterFacts facts;
+    private final long now;
+
+    private AttentionRule(ClusterFacts facts, long nowMs) {
+        this.facts = facts;
+        this.now = nowMs;
+    }
+
+    static List<Attention> decide(ClusterFacts facts, long nowMs) {
+        AttentionRule rule = new AttentionRule(facts, nowMs);
+        rule.scheduler();
+        rule.nodes();
+        facts.refused()
+                .forEach(node -> rule.add(Kind.NODE_REFUSED, node.node(), node.firstMs(), node.reason(), node.node()));
+        facts.nodes().forEach(rule::disks);
+        facts.nodes().forEach(rule::clock);
+        facts.workers().forEach(rule::worker);
+        facts.refusedWorkers()
+                .forEach(refused -> rule.add(
+                        Kind.WORKERS_REFUSED,
+                        refused.node(),
+                        refused.sinceMs(),
+                        refused.reason(),
+                        refused.node(),
+                        refused.job()));
+        facts.slowWorkers()
+                .forEach(slow -> rule.add(
+                        Kind.WORKER_SLOW, slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job()));
+        facts.jobs().forEach(rule::job);
+        rule.found.sort(Comparator.comparing(Attention::kind).thenComparingLong(Attention::sinceMs));
+        return List.copyOf(rule.found);
+    }
+
+    /** {@code now}, each with the time at which it was first found: {@code before} is what was found last. */
+    static List<Attention> lasting(List<Attention> before, List<Attention> now) {
+        return now.stream()
+                .map(one -> before.stream()
+                        .filter(other -> other.kind() == one.kind()
+                                && other.subject().equals(one.subject())
+                                && other.sinceMs() < one.sinceMs())
+                        .findFirst()
+                        .map(first ->
+                                new Attention(one.kind(), one.subject(), first.sinceMs(), one.words(), one.detail()))
+                        .orElse(one))
+                .toList();
+    }
+
+    private void add(Kind kind, String subject, long sinceMs, Reason detail, Object... words) {
+        List<String> texts = new ArrayList<>();
+        for (Object word : words) {
+            texts.add(word.toString());
+        }
+        found.add(new Attention(kind, subject, sinceMs, texts, detail == null ? Reason.NONE : detail));
+    }
+
+    private void scheduler() {
+        ClusterFacts.Scheduler scheduler = facts.scheduler();
+        if (now - scheduler.heardMs() >= SCHEDULER_SILENT_MS) {
+            add(Kind.NO_SCHEDULER, "", scheduler.heardMs(), Reason.NONE);
+        } else if (!scheduler.accepting()) {
+            add(Kind.SCHEDULER_REFUSES, "", scheduler.sinceMs(), scheduler.reason(), scheduler.node());
+        }
+    }
+
+    // ---- nodes
+
+    private void nodes() {
+
+        int control = 0;
+        for (ClusterView.Member member : facts.members()) {
+
+            Long since = facts.unreachableMs().get(member.address());
+            if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
+                add(Kind.NODE_UNREACHABLE, member.node(), since, Reason.NONE, member.node(), member.address());
+            }
+            control += member.reachable()
+                            && member.roles().contains("control")
+                            && member.status().equals("up")
+                    ? 1
+                    : 0;
+        }
+        for (KnownNode node : facts.missing()) {
+            if (node.state() == KnownNode.State.LOST) {
+                add(Kind.NODE_LOST, node.name(), node.sinceMs(), Reason.NONE, node.name());
+            }
+        }
+        int wanted =
+                facts.nodes().stream().mapToInt(NodeFigures::controlNodes).max().orElse(0);
+        if (control < wanted && !facts.members().isEmpty()) {
+            add(Kind.CONTROL_NODES_MISSING, "", now, Reason.NONE, control, wanted);
+        }
+    }
+
+    private void disks(NodeFigures node) {
+        for (NodeFigures.Disk disk : node.disks()) {
+            double share = disk.total() == 0 ? 1 : (double) disk.free() / disk.total();
+            Kind kind = null;
+            if (disk.shared()) {
+                kind = share < 0.05 ? Kind.SHARED_MEMORY_FULL : null;
+            } else if ((disk.free() < GIGABYTE && share < 0.1) || share < 0.005) {
+                kind = Kind.DISK_FULL;
+            } else if (disk.free() < 50 * GIGABYTE && share < 0.05) {
+                kind = Kind.DISK_LOW;
+            }
+            if (kind != null) {
+                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), bytes(disk.free()));
+            }
+        }
+    }
+
+    private void clock(NodeFigures node) {
+        long differs = Math.abs(node.clockAheadMs());
+        if (differs >= CLOCK_MS) {
+            String by = differs < 2 * 60_000 ? differs / 1000 + " s" : differs / 60_000 + " min";
+            add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), by);
+        }
+    }
+
+    static String bytes(long bytes) {
+        return bytes >= GIGABYTE
+                ? String.format(Locale.ROOT, "%.1f GB", bytes / 1e9)
+                : String.format(Locale.ROOT, "%.0f MB", bytes / 1e6);
+    }
+
+    private void worker(WorkerView worker) {
+        int ends = facts.workerEnds().getOrDefault(worker.id(), 0);
+        if (worker.state() == WorkerView.State.STOPPED) {
+            add(Kind.WORKER_GIVEN_UP, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id());
+        } else if (ends >= MANY_ENDS) {
+            add(Kind.WORKER_RESTARTS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id(), ends);
+        }
+    }
+
+    // ---- jobs
+
+    private void job(JobView job) {
+        RunFacts run = facts.runs().get(job.id().value());
+        if (job.state() == JobState.FAILED && now - job.changedMs() < FAILED_FOR_MS) {
+            add(Kind.JOB_FAILED, job, job.changedMs(), job.cause());
+        } else if (run != null && !job.state().ended()) {
+            waiting(job, run);
+            if (run.signs().repeatingMs() != 0) {
+                add(
+                        Kind.JOB_REPEATS,
+                        job,
+                        run.signs().repeatingMs(),
+                        run.signs().repeating());
+            }
+            if (job.state().active()) {
+                checkpoints(job, run);
+            }
+        }
+    }
+
+    private void add(Kind kind, JobView job, long sinceMs, Reason detail, Object... more) {
+        List<Object> words = new ArrayList<>(List.of(job.id().value(), job.name()));
+        words.addAll(List.of(more));
+        add(kind, job.id().value(), sinceMs, detail, words.toArray());
+    }
+
+    private void waiting(JobView job, RunFacts run) {
+        Reason reason = RunFacts.waits(job);
+        long waits = run.waitMs() == 0 ? 0 : now - run.waitMs();
+        if (job.state() == JobState.QUEUED) {
+            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waits >= STARTS_MS) {
+                add(
+                        Kind.JOB_TOO_LARGE,
+                        job,
+                        run.waitMs(),
+                        Reason.NONE,
+                        reason.arguments().toArray());
+            }
+        } else if (!reason.isEmpty()) {
+            if (waits >= WAITS_MS) {
+                add(Kind.JOB_WAITS, job, run.waitMs(), reason);
+            }
+        } else if (job.cleaning() == null) {
+            stuck(job, run);
+        }
+    }
+
+    private void stuck(JobView job, RunFacts run) {
+        long since = run.stepMs() == 0 ? run.sinceMs() : run.stepMs();
+        long allowed = Double.isNaN(run.stepSeconds())
+                ? FIRST_STEP_MS
+                : Math.max(STUCK_MS, Math.round(STUCK_STEPS * 1000 * run.stepSeconds()));
+        if (now - since >= allowed && now - run.signs().workingMs() >= STUCK_MS) {
+            add(Kind.JOB_STUCK, job, since, Reason.NONE, run.step());
+        }
+    }
+
+    private void checkpoints(JobView job, RunFacts run) {
+        if (run.failingMs() != 0) {
+            add(Kind.CHECKPOINTS_FAIL, job, run.failingMs(), run.failure(), job.step() - run.checkpointStep());
+            return;
+        }
+        boolean late = run.checkpointEvery() == 0
+                ? now - Math.max(run.sinceMs(), run.checkpointMs()) >= UNKNOWN_INTERVAL_MS
+                : job.step() - run.checkpointStep() > 2 * run.checkpointEvery() + 1;
+        if (late && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
+            long since = run.checkpointMs() == 0 ? run.sinceMs() : run.checkpointMs();
+            add(Kind.CHECKPOINT_OLD, job, since, Reason.NONE, job.step() - run.checkpointStep());
+        }
+    }
+}

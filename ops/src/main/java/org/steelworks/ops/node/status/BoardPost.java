@@ -1,0 +1,82 @@
+package org.steelworks.ops.node.status;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+
+/**
+ * Tells all status boards of the cluster what one node has to say. A board that is new hears the last word of each worker
+ * and of the node, and the last events.
+ */
+public final class BoardPost extends AbstractBehavior<BoardPost.Command> {
+    private static final int KEPT_EVENTS = 100;
+
+    /** Messages. */
+    public sealed interface Command {}
+
+    /** Pass this on. */
+    public record Tell(StatusBoard.Update update) implements Command {}
+
+    private record Boards(Set<ActorRef<StatusBoard.Command>> actors) implements Command {}
+
+    private final Map<String, StatusBoard.Update> last = new HashMap<>();
+    private final Deque<StatusBoard.RunHappened> events = new ArrayDeque<>();
+    private Set<ActorRef<StatusBoard.Command>> boards = Set.of();
+
+    private BoardPost(ActorContext<Command> context) {
+        super(context);
+        ActorRef<Receptionist.Listing> listings = context.messageAdapter(
+                Receptionist.Listing.class, listing -> new Boards(listing.getServiceInstances(StatusBoard.KEY)));
+        context.getSystem().receptionist().tell(Receptionist.subscribe(StatusBoard.KEY, listings));
+    }
+
+    /** One per node. */
+    public static Behavior<Command> create() {
+        return Behaviors.setup(BoardPost::new);
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Tell.class, this::onTell)
+                .onMessage(Boards.class, this::onBoards)
+                .build();
+    }
+
+    private Behavior<Command> onTell(Tell tell) {
+        StatusBoard.Update update = tell.update();
+        if (update instanceof StatusBoard.WorkerChanged changed) {
+            last.put(changed.worker().id(), update);
+        } else if (update instanceof StatusBoard.NodeRead) {
+            last.put("", update);
+        } else if (update instanceof StatusBoard.RunHappened happened) {
+            events.addLast(happened);
+            if (events.size() > KEPT_EVENTS) {
+                events.removeFirst();
+            }
+        }
+        boards.forEach(board -> board.tell(update));
+        return this;
+    }
+
+    private Behavior<Command> onBoards(Boards next) {
+        Set<ActorRef<StatusBoard.Command>> added = new HashSet<>(next.actors());
+        added.removeAll(boards);
+        for (ActorRef<StatusBoard.Command> board : added) {
+            last.values().forEach(board::tell);
+            events.forEach(board::tell);
+        }
+        boards = next.actors();
+        return this;
+    }
+}

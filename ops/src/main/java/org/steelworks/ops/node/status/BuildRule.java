@@ -1,0 +1,30 @@
+package org.steelworks.ops.node.status;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+
+/** Which nodes run another build of the program than the control node. */
+public final class BuildRule {
+    private static final String CONTROL = "control";
+
+    private BuildRule() {}
+
+    /** Names of such nodes; none while no control node has said what it runs. */
+    public static Set<String> others(List<ClusterView.Member> members, List<NodeFigures> nodes) {
+        Optional<String> build = members.stream()
+                .filter(member -> member.roles().contains(CONTROL))
+                .flatMap(member -> nodes.stream().filter(node -> node.node().equals(member.node())))
+                .map(NodeFigures::build)
+                .filter(Objects::nonNull)
+                .findFirst();
+        Set<String> others = new HashSet<>();
+        build.ifPresent(wanted ->
+                nodes.stream().filter(node -> !wanted.equals(node.build())).forEach(node -> others.add(node.node())));
+        return others;
+    }
+}

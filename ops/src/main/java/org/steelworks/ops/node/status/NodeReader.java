@@ -1,0 +1,195 @@
+package org.steelworks.ops.node.status;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.machine.MachineText;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.SystemMemory;
+import org.steelworks.ops.jobs.version.ProductVersion;
+
+/**
+ * Reads every few seconds how busy and how full the machine is: processor, memory, devices, the file systems of the node
+ * and of the runs there are. What cannot be read is left out. Asks disks and starts {@code nvidia-smi}: spawn on the
+ * blocking dispatcher.
+ */
+public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
+    private static final Duration EVERY = Duration.ofSeconds(5);
+    private static final Path SHARED_MEMORY = Path.of("/dev/shm");
+    private static final Path DEVICE = Path.of("/dev/nvidiactl");
+    private static final List<String> SMI = List.of(
+            "nvidia-smi",
+            "--query-gpu=index,utilization.gpu,memory.total,memory.used",
+            "--format=csv,noheader,nounits");
+    private static final long SMI_SECONDS = 4;
+
+    /** Only its own ticks, and the jobs there are. */
+    public sealed interface Command {}
+
+    private record Read() implements Command {}
+
+    private record Job(JobView job) implements Command {}
+
+    private final String node;
+    private final Path dir;
+    private final int controlNodes;
+    private final ProductVersion program;
+    private final Clock clock;
+    private final Consumer<NodeFigures> told;
+    private final Map<String, Path> runs = new HashMap<>();
+    private MachineText.Ticks ticks;
+
+    private NodeReader(
+            ActorContext<Command> context,
+            String node,
+            Path dir,
+            int controlNodes,
+            ProductVersion program,
+            Clock clock,
+            Consumer<NodeFigures> told) {
+        super(context);
+        this.node = node;
+        this.dir = dir;
+        this.controlNodes = controlNodes;
+        this.program = program;
+        this.clock = clock;
+        this.told = told;
+        ActorRef<JobView> jobs = context.messageAdapter(JobView.class, Job::new);
+        context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, jobs));
+    }
+
+    /**
+     * One per node.
+     *
+     * @param dir the node's folder
+     * @param controlNodes that the cluster should have
+     * @param program that the node runs
+     * @param told hears of each reading, on the actor's thread
+     */
+    public static Behavior<Command> create(
+            String node, Path dir, int controlNodes, ProductVersion program, Clock clock, Consumer<NodeFigures> told) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(new Read(), Duration.ZERO, EVERY);
+            return new NodeReader(context, node, dir, controlNodes, program, clock, told);
+        }));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Read.class, read -> {
+                    told.accept(read());
+                    return this;
+                })
+                .onMessage(Job.class, this::onJob)
+                .build();
+    }
+
+    private Behavior<Command> onJob(Job changed) {
+        JobView job = changed.job();
+        if (job.state().active()) {
+            runs.put(job.id().value(), Path.of(job.dir()));
+        } else {
+            runs.remove(job.id().value());
+        }
+        return this;
+    }
+
+    private NodeFigures read() {
+        Double busy = null;
+        String stat = text(Path.of("/proc/stat"));
+        if (!stat.isEmpty()) {
+            MachineText.Ticks now = MachineText.ticks(stat);
+            busy = ticks == null ? null : now.busySince(ticks);
+            ticks = now;
+        }
+        SystemMemory memory = SystemMemory.read();
+        return new NodeFigures(
+                node,
+                clock.millis(),
+                controlNodes,
+                Runtime.getRuntime().availableProcessors(),
+                busy,
+                memory.total(),
+                memory.available(),
+                disks(dir, runs.values()),
+                Files.exists(DEVICE) ? devices() : List.of(),
+                program.product(),
+                program.build(),
+                0);
+    }
+
+    private static String text(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** The node's own file system, those of runs that are others, and the one in memory. */
+    public static List<NodeFigures.Disk> disks(Path dir, Collection<Path> runs) {
+        List<Path> paths = new ArrayList<>(List.of(dir));
+        runs.stream().sorted().forEach(paths::add);
+        paths.add(SHARED_MEMORY);
+        List<NodeFigures.Disk> disks = new ArrayList<>();
+        Set<FileStore> seen = new HashSet<>();
+        for (Path path : paths) {
+            try {
+                if (Files.isDirectory(path)) {
+                    FileStore store = Files.getFileStore(path);
+                    if (store.getTotalSpace() > 0 && seen.add(store)) {
+                        disks.add(new NodeFigures.Disk(
+                                path.toString(),
+                                path.equals(SHARED_MEMORY),
+                                store.getTotalSpace(),
+                                store.getUsableSpace()));
+                    }
+                }
+            } catch (IOException e) {
+                // gone between two looks, or not this node's to see
+                continue;
+            }
+        }
+        return disks;
+    }
+
+    private List<NodeFigures.Device> devices() {
+        try {
+            Process process = new ProcessBuilder(SMI).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            if (!process.waitFor(SMI_SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                return List.of();
+            }
+            return MachineText.devices(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            return List.of();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return List.of();
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package org.steelworks.ops.node.status;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.node.status.KnownNode.State;
+
+/**
+ * The nodes that belong to the cluster, including those that are no longer members. Each control node keeps a roster and merges
+ * the entries of the others into it. Owned by the board's thread.
+ */
+final class NodeRoster {
+    /** Beyond this many entries the oldest released one is dropped, or else the oldest one. */
+    static final int MAX_NODES = 2_000;
+
+    /** After a control node has started, the nodes that it remembers get this long to join. */
+    static final long REJOIN_MS = 60_000;
+
+    private final String self;
+    private final BoundedTable<KnownNode> nodes = new BoundedTable<>(MAX_NODES, node -> node.state() == State.RELEASED);
+    private final Map<String, Long> absentSinceMs = new HashMap<>();
+    private List<ClusterView.Member> members = List.of();
+    private Set<String> memberNames = Set.of();
+    private boolean changed;
+
+    /** @param self name of the control node that owns this roster */
+    NodeRoster(String self) {
+        this.self = self;
+    }
+
+    /** Takes in entries from the disk or from another control node. */
+    void merge(Collection<KnownNode> entries) {
+        entries.forEach(this::put);
+    }
+
+    private void put(KnownNode entry) {
+        KnownNode before = nodes.get(entry.name());
+        if (!entry.name().equals(self) && (before == null || entry.supersedes(before))) {
+            nodes.remove(entry.name());
+            nodes.put(entry.name(), entry);
+            changed = true;
+        }
+    }
+
+    /**
+     * Compares the roster with the members.
+     *
+     * @param drained names of the nodes that are drained
+     */
+    void update(List<ClusterView.Member> now, Set<String> drained, long nowMs) {
+        List<ClusterView.Member> before = members;
+        members = now;
+        memberNames = now.stream().map(ClusterView.Member::node).collect(Collectors.toSet());
+        // a node that leaves the cluster, or is downed, sees all others disappear
+        if (now.stream().noneMatch(member -> member.node().equals(self) && isUp(member))) {
+            absentSinceMs.clear();
+            return;
+        }
+        Set<String> up = now.stream()
+                .filter(NodeRoster::isUp)
+                .map(ClusterView.Member::node)
+                .collect(Collectors.toSet());
+        for (ClusterView.Member member : now) {
+            if (isUp(member) && !drained.contains(member.node())) {
+                expect(member);
+            } else if (isUp(member) || (isLeaving(member) && !up.contains(member.node()))) {
+                move(member.node(), State.RELEASED, 0);
+            }
+        }
+        for (ClusterView.Member member : before) {
+            boolean failed = !member.reachable() || member.status().equals("down");
+            if (failed && !memberNames.contains(member.node())) {
+                move(member.node(), State.LOST, nowMs);
+            }
+        }
+        Set<String> absent = missing().stream().map(KnownNode::name).collect(Collectors.toSet());
+        absentSinceMs.keySet().retainAll(absent);
+        for (String name : absent) {
+            long sinceMs = absentSinceMs.computeIfAbsent(name, key -> nowMs);
+            if (nowMs - sinceMs >= REJOIN_MS && nodes.get(name).state() == State.EXPECTED) {
+                move(name, State.LOST, sinceMs);
+            }
+        }
+    }
+
+    private static boolean isUp(ClusterView.Member member) {
+        return member.reachable()
+                && (member.status().equals("up") || member.status().equals("weaklyup"));
+    }
+
+    private static boolean isLeaving(ClusterView.Member member) {
+        return member.status().equals("leaving") || member.status().equals("exiting");
+    }
+
+    private void expect(ClusterView.Member member) {
+        KnownNode known = nodes.get(member.node());
+        if (known == null || known.state() != State.EXPECTED) {
+            long stay = known == null ? 1 : known.stay() + 1;
+            put(new KnownNode(member.node(), member.address(), member.roles(), stay, State.EXPECTED, 0));
+        }
+    }
+
+    private void move(String name, State state, long sinceMs) {
+        KnownNode known = nodes.get(name);
+        if (known != null) {
+            put(known.to(state, sinceMs));
+        }
+    }
+
+    /** Stops expecting a node. Returns false if it is not missing. */
+    boolean dismiss(String name) {
+        boolean missing = missing().stream().anyMatch(node -> node.name().equals(name));
+        if (missing) {
+            move(name, State.RELEASED, 0);
+        }
+        return missing;
+    }
+
+    /** Nodes that are not members although they never left, sorted by name: lost ones, and those that may still rejoin. */
+    List<KnownNode> missing() {
+        return nodes.inOrder().stream()
+                .filter(node -> node.state() != State.RELEASED && !memberNames.contains(node.name()))
+                .sorted(Comparator.comparing(KnownNode::name))
+                .toList();
+    }
+
+    /** All entries, the least recently changed one first. */
+    List<KnownNode> all() {
+        return List.copyOf(nodes.inOrder());
+    }
+
+    /** Whether an entry has changed since the last call. */
+    boolean takeChanged() {
+        boolean was = changed;
+        changed = false;
+        return was;
+    }
+}

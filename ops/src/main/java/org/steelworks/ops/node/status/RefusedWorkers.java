@@ -1,0 +1,50 @@
+package org.steelworks.ops.node.status;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/** Whose workers a run goes on without, because of their fingerprint or their memory, by run and node. Owned by the board's thread. */
+final class RefusedWorkers {
+
+    private final Map<String, Refused> all = new TreeMap<>();
+
+    /** @param sinceMs of the first one of the node */
+    record Refused(String job, String node, Reason reason, long sinceMs) {}
+
+    void happened(RunEvent event) {
+        if (event.type().equals("chapter")) {
+            forgetJob(event.job());
+        } else if (event.worker() != null && event.type().equals("joined")) {
+            all.remove(key(event));
+        } else if (event.worker() != null
+                && event.type().equals("expelled")
+                && event.reason().is(ReasonCode.REFUSED)) {
+            Reason reason = Reason.all(event.reason().arguments());
+            all.putIfAbsent(key(event), new Refused(event.job(), node(event), reason, event.timeMs()));
+        }
+    }
+
+    private static String key(RunEvent event) {
+        return event.job() + " " + node(event);
+    }
+
+    private static String node(RunEvent event) {
+        return event.worker().replaceFirst("/.*", "");
+    }
+
+    void forgetJob(String job) {
+        all.values().removeIf(refused -> refused.job().equals(job));
+    }
+
+    void forgetNode(String node) {
+        all.values().removeIf(refused -> refused.node().equals(node));
+    }
+
+    List<Refused> now() {
+        return new ArrayList<>(all.values());
+    }
+}

@@ -1,0 +1,464 @@
+package org.steelworks.ops.node.status;
+
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.SchedulerNotice;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.ops.jobs.health.ActorView;
+import org.steelworks.ops.jobs.health.StatusMessage;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.StatusChange.Subject;
+
+/**
+ * What pages and the API show: collects updates of members, workers, actors, jobs and runs in bounded memory and tells
+ * subscribers each change. One per node that serves HTTP; finds the job scheduler by itself, and is found under
+ * {@link #KEY} by whoever has updates. Updates may be lost or repeated; the last one of a name counts. A new board fills up
+ * again from the next updates. Only the {@link NodeRoster} is stored, and boards exchange it.
+ */
+public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
+    /** Under which all boards of the cluster are registered. */
+    public static final ServiceKey<Command> KEY = ServiceKey.create(Command.class, "status-boards");
+
+    /** Changes that a reader may have missed and still get. */
+    static final int KEPT_CHANGES = 500;
+
+    private static final int KEPT_EVENTS = 500;
+    private static final int MAX_WORKERS = 10_000;
+    private static final int MAX_ACTORS = 20_000;
+    private static final int MAX_JOBS = 20_000;
+    private static final int MAX_SUBSCRIBERS = 2_000;
+    private static final int MAX_NODES = 1_000;
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+
+    /** The roster is sent again this often, because messages between nodes can be lost. */
+    private static final Duration SHARE_EVERY = Duration.ofSeconds(20);
+
+    /** This many entries of the roster fit into one message. */
+    private static final int SHARED_AT_ONCE = 200;
+
+    /** Updates and requests. */
+    public sealed interface Command {}
+
+    /** What may be told from anywhere in the cluster. */
+    public sealed interface Update extends Command, StatusMessage {}
+
+    public record WorkerChanged(WorkerView worker) implements Update {}
+
+    /** The worker's slot does not exist any more. */
+    public record WorkerRemoved(String id) implements Update {}
+
+    public record ActorChanged(ActorView actor) implements Update {}
+
+    /** The actor ended for good and nobody needs to see it. */
+    public record ActorRemoved(String node, String path) implements Update {}
+
+    public record JobChanged(JobView job) implements Update {}
+
+    public record RunHappened(RunEvent event) implements Update {}
+
+    public record NodeRead(NodeFigures figures) implements Update {}
+
+    /** Part of the roster of another control node. */
+    public record NodesKnown(List<KnownNode> nodes) implements Update {}
+
+    record Dismiss(String node, ActorRef<Boolean> replyTo) implements Command {}
+
+    private record Boards(Set<ActorRef<Command>> actors) implements Command {}
+
+    private record Share() implements Command {}
+
+    /** The members as this board's own node sees them; local. */
+    public record MembersChanged(ClusterView view) implements Command {}
+
+    record GetSnapshot(ActorRef<ClusterSnapshot> replyTo) implements Command {}
+
+    record Subscribe(long after, ActorRef<StatusChange> subscriber) implements Command {}
+
+    /** Some things need a person because nothing happens. */
+    private record Look() implements Command {}
+
+    private record Noticed(SchedulerNotice notice) implements Command {}
+
+    private record Unsubscribe(ActorRef<StatusChange> subscriber) implements Command {}
+
+    private final Clock clock;
+    private final BoundedTable<WorkerView> workers =
+            new BoundedTable<>(MAX_WORKERS, worker -> worker.state() == WorkerView.State.STOPPED);
+    private final BoundedTable<ActorView> actors =
+            new BoundedTable<>(MAX_ACTORS, actor -> actor.state() == ActorView.State.STOPPED);
+    private final BoundedTable<JobView> jobs =
+            new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
+    private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
+    private final BoardHistory history;
+    private final NodeRoster roster;
+    private final ActorRef<RosterFile.Content> rosterFile;
+    private Set<ActorRef<Command>> boards = Set.of();
+    private Set<String> unreachable = Set.of();
+    private List<KnownNode> missing = List.of();
+    private boolean rosterUnshared;
+    private final Deque<RunEvent> events = new ArrayDeque<>();
+    private final Deque<StatusChange> changes = new ArrayDeque<>();
+    private final Set<ActorRef<StatusChange>> subscribers = new LinkedHashSet<>();
+    private ClusterView members = new ClusterView(List.of());
+    private long changeId;
+    private ClusterSnapshot snapshot;
+    private List<Attention> attentions = List.of();
+
+    private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
+        super(context);
+        this.clock = clock;
+        // Wall-clock start: a reader that names a change of an earlier board is told to read everything again.
+        this.changeId = clock.millis();
+        this.history = new BoardHistory(clock.millis());
+        this.roster = new NodeRoster(node);
+        roster.merge(RosterFile.read(dir));
+        this.rosterFile = context.spawnAnonymous(RosterFile.writer(dir), DispatcherSelector.blocking());
+        var receptionist = context.getSystem().receptionist();
+        // not a message adapter: all adapters share one reference, which a receptionist cannot watch in two roles
+        ActorRef<Command> self = context.getSelf();
+        ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
+            self.tell(new Boards(listing.getServiceInstances(KEY)));
+            return Behaviors.same();
+        }));
+        receptionist.tell(Receptionist.subscribe(KEY, listings));
+        receptionist.tell(Receptionist.register(KEY, context.getSelf()));
+        ActorRef<JobView> jobViews = context.messageAdapter(JobView.class, JobChanged::new);
+        receptionist.tell(Receptionist.register(JobScheduler.WATCHERS, jobViews));
+        ActorRef<SchedulerNotice> notices = context.messageAdapter(SchedulerNotice.class, Noticed::new);
+        receptionist.tell(Receptionist.register(JobScheduler.NOTICES, notices));
+    }
+
+    /** The board of the control node {@code node}, whose folder is {@code dir}. */
+    public static Behavior<Command> create(Clock clock, String node, Path dir) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
+            timers.startTimerWithFixedDelay(new Share(), SHARE_EVERY);
+            return new StatusBoard(context, clock, node, dir);
+        }));
+    }
+
+    /** How others read a board. */
+    public static ClusterStateSource source(ActorRef<Command> board, ActorSystem<?> system) {
+        return new BoardSource(board, system);
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(WorkerChanged.class, this::onWorkerChanged)
+                .onMessage(WorkerRemoved.class, this::onWorkerRemoved)
+                .onMessage(ActorChanged.class, this::onActorChanged)
+                .onMessage(ActorRemoved.class, this::onActorRemoved)
+                .onMessage(JobChanged.class, this::onJobChanged)
+                .onMessage(RunHappened.class, this::onRunHappened)
+                .onMessage(NodeRead.class, this::onNodeRead)
+                .onMessage(Look.class, this::onLook)
+                .onMessage(NodesKnown.class, this::onNodesKnown)
+                .onMessage(Dismiss.class, this::onDismiss)
+                .onMessage(Boards.class, this::onBoards)
+                .onMessage(Share.class, share -> shareRoster())
+                .onMessage(Noticed.class, this::onNoticed)
+                .onMessage(MembersChanged.class, this::onMembersChanged)
+                .onMessage(GetSnapshot.class, this::onGetSnapshot)
+                .onMessage(Subscribe.class, this::onSubscribe)
+                .onMessage(Unsubscribe.class, this::onUnsubscribe)
+                .build();
+    }
+
+    private Behavior<Command> onWorkerChanged(WorkerChanged changed) {
+        WorkerView worker = changed.worker();
+        WorkerView before = workers.get(worker.id());
+        history.worker(before, worker, clock.millis());
+        if (workers.put(worker.id(), worker)) {
+            publish(Subject.WORKER, worker.id(), shown(worker));
+        }
+        if (isDrained(worker) != (before != null && isDrained(before))) {
+            updateRoster();
+        }
+        return this;
+    }
+
+    private static boolean isDrained(WorkerView worker) {
+        return worker.state() == WorkerView.State.DRAINED;
+    }
+
+    private WorkerView shown(WorkerView worker) {
+        return WorkerRule.shown(
+                worker, worker.job() == null ? null : jobs.get(worker.job()), !unreachable.contains(worker.node()));
+    }
+
+    private void publishWorkers(Predicate<WorkerView> concerned) {
+        workers.inOrder().stream()
+                .filter(concerned)
+                .forEach(worker -> publish(Subject.WORKER, worker.id(), shown(worker)));
+    }
+
+    private Behavior<Command> onNodesKnown(NodesKnown known) {
+        roster.merge(known.nodes());
+        updateRoster();
+        return this;
+    }
+
+    private Behavior<Command> onDismiss(Dismiss dismiss) {
+        boolean dismissed = roster.dismiss(dismiss.node());
+        onLook(new Look());
+        dismiss.replyTo().tell(dismissed);
+        return this;
+    }
+
+    private Behavior<Command> onBoards(Boards next) {
+        boards = next.actors();
+        return shareRoster();
+    }
+
+    private void updateRoster() {
+        Set<String> drained = workers.inOrder().stream()
+                .filter(StatusBoard::isDrained)
+                .map(WorkerView::node)
+                .collect(Collectors.toSet());
+        roster.update(members.members(), drained, clock.millis());
+        if (roster.takeChanged()) {
+            rosterFile.tell(new RosterFile.Content(roster.all()));
+            rosterUnshared = true;
+        }
+        if (!roster.missing().equals(missing)) {
+            missing = roster.missing();
+            publish(Subject.MEMBERS, "", members.members());
+        }
+    }
+
+    private Behavior<Command> shareRoster() {
+        rosterUnshared = false;
+        List<KnownNode> all = roster.all();
+        for (int from = 0; from < all.size(); from += SHARED_AT_ONCE) {
+            NodesKnown part =
+                    new NodesKnown(List.copyOf(all.subList(from, Math.min(all.size(), from + SHARED_AT_ONCE))));
+            boards.stream()
+                    .filter(board -> !board.equals(getContext().getSelf()))
+                    .forEach(board -> board.tell(part));
+        }
+        return this;
+    }
+
+    private Behavior<Command> onWorkerRemoved(WorkerRemoved removed) {
+        forgetWorker(removed.id());
+        return this;
+    }
+
+    private void forgetWorker(String id) {
+        history.forgetWorker(id);
+        if (workers.remove(id)) {
+            publish(Subject.WORKER, id, null);
+        }
+    }
+
+    private Behavior<Command> onNodeRead(NodeRead read) {
+        // Told with the next change: figures alone are no reason to draw pages anew every few seconds.
+        nodes.put(read.figures().node(), read.figures().heard(clock.millis()));
+        snapshot = null;
+        return this;
+    }
+
+    private Behavior<Command> onNoticed(Noticed noticed) {
+        SchedulerNotice notice = noticed.notice();
+        String node = members.members().stream()
+                .filter(member -> member.address().equals(notice.node()))
+                .map(ClusterView.Member::node)
+                .findFirst()
+                .orElse(notice.node());
+        history.scheduler(new ClusterFacts.Scheduler(
+                clock.millis(), node, notice.accepting(), notice.reason(), notice.sinceMs()));
+        return this;
+    }
+
+    private Behavior<Command> onLook(Look look) {
+        updateRoster();
+        if (rosterUnshared) {
+            shareRoster();
+        }
+        List<Attention> before = attentions;
+        List<Attention> now = attentions();
+        attentions = now;
+        if (!named(now).equals(named(before))) {
+            publish(Subject.ATTENTION, "", now);
+        }
+        return this;
+    }
+
+    private static List<String> named(List<Attention> attentions) {
+        return attentions.stream()
+                .map(one -> one.kind() + one.subject() + one.detail())
+                .toList();
+    }
+
+    private List<Attention> attentions() {
+        long now = clock.millis();
+        ClusterFacts facts = history.facts(
+                members.members(),
+                roster.missing(),
+                JoinRefusals.now(),
+                nodes.sorted(Comparator.comparing(NodeFigures::node)),
+                workers.sorted(Comparator.comparing(WorkerView::id)),
+                jobs.inOrder(),
+                now);
+        return AttentionRule.lasting(attentions, AttentionRule.decide(facts, now));
+    }
+
+    private Behavior<Command> onActorChanged(ActorChanged changed) {
+        ActorView actor = changed.actor();
+        if (actors.put(key(actor.node(), actor.path()), actor)) {
+            publish(Subject.ACTOR, key(actor.node(), actor.path()), actor);
+        }
+        return this;
+    }
+
+    private Behavior<Command> onActorRemoved(ActorRemoved removed) {
+        String key = key(removed.node(), removed.path());
+        if (actors.remove(key)) {
+            publish(Subject.ACTOR, key, null);
+        }
+        return this;
+    }
+
+    private static String key(String node, String path) {
+        return node + path;
+    }
+
+    private Behavior<Command> onJobChanged(JobChanged changed) {
+        JobView job = changed.job();
+        if (job.deleted()) {
+            history.forgetJob(job.id().value());
+            if (jobs.remove(job.id().value())) {
+                publish(Subject.JOB, job.id().value(), null);
+            }
+            return this;
+        }
+        JobView before = jobs.get(job.id().value());
+        history.job(before, job, clock.millis());
+        if (jobs.put(job.id().value(), job)) {
+            publish(Subject.JOB, job.id().value(), job);
+        }
+        if (job.training() != null && (before == null || !job.training().equals(before.training()))) {
+            publishWorkers(worker -> job.id().value().equals(worker.job()));
+        }
+        return this;
+    }
+
+    private Behavior<Command> onRunHappened(RunHappened happened) {
+        if (events.contains(happened.event())) {
+            return this;
+        }
+        history.event(happened.event());
+        events.addFirst(happened.event());
+        if (events.size() > KEPT_EVENTS) {
+            events.removeLast();
+        }
+        publish(Subject.EVENT, happened.event().job(), happened.event());
+        return this;
+    }
+
+    private Behavior<Command> onMembersChanged(MembersChanged changed) {
+        if (!changed.view().equals(members)) {
+            Set<String> gone = history.members(members.members(), changed.view().members(), clock.millis());
+            members = changed.view();
+            gone.forEach(nodes::remove);
+            workers.inOrder().stream()
+                    .filter(worker -> gone.contains(worker.node()))
+                    .map(WorkerView::id)
+                    .toList()
+                    .forEach(this::forgetWorker);
+            actors.inOrder().stream()
+                    .filter(actor -> gone.contains(actor.node()))
+                    .toList()
+                    .forEach(actor -> onActorRemoved(new ActorRemoved(actor.node(), actor.path())));
+            publish(Subject.MEMBERS, "", members.members());
+            Set<String> before = unreachable;
+            unreachable = members.members().stream()
+                    .filter(member -> !member.reachable())
+                    .map(ClusterView.Member::node)
+                    .collect(Collectors.toSet());
+            publishWorkers(worker -> before.contains(worker.node()) != unreachable.contains(worker.node()));
+            updateRoster();
+        }
+        return this;
+    }
+
+    private void publish(Subject subject, String name, Object value) {
+        snapshot = null;
+        changeId++;
+        StatusChange change = new StatusChange(changeId, subject, name, value);
+        changes.addLast(change);
+        if (changes.size() > KEPT_CHANGES) {
+            changes.removeFirst();
+        }
+        subscribers.forEach(subscriber -> subscriber.tell(change));
+    }
+
+    private Behavior<Command> onGetSnapshot(GetSnapshot get) {
+        if (snapshot == null) {
+            snapshot = new ClusterSnapshot(
+                    clock.millis(),
+                    changeId,
+                    members.members(),
+                    workers.sorted(Comparator.comparing(WorkerView::node).thenComparing(WorkerView::id)).stream()
+                            .map(this::shown)
+                            .toList(),
+                    new ArrayList<>(jobs.inOrder()),
+                    actors.sorted(Comparator.comparing(ActorView::role)
+                            .thenComparing(ActorView::node)
+                            .thenComparing(ActorView::path)),
+                    new ArrayList<>(events),
+                    nodes.sorted(Comparator.comparing(NodeFigures::node)),
+                    history.runs(),
+                    List.of(),
+                    roster.missing());
+        }
+        get.replyTo().tell(snapshot.at(clock.millis(), attentions()));
+        return this;
+    }
+
+    private Behavior<Command> onSubscribe(Subscribe subscribe) {
+        ActorRef<StatusChange> subscriber = subscribe.subscriber();
+        if (subscribers.size() >= MAX_SUBSCRIBERS) {
+            subscriber.tell(BoardSource.full(changeId));
+            return this;
+        }
+        long missed = changeId - subscribe.after();
+        if (missed < 0 || missed > changes.size()) {
+            subscriber.tell(new StatusChange(changeId, Subject.RESET, "", null));
+        } else {
+            changes.stream().filter(change -> change.id() > subscribe.after()).forEach(subscriber::tell);
+        }
+        subscribers.add(subscriber);
+        getContext().watchWith(subscriber, new Unsubscribe(subscriber));
+        return this;
+    }
+
+    private Behavior<Command> onUnsubscribe(Unsubscribe gone) {
+        subscribers.remove(gone.subscriber());
+        return this;
+    }
+}

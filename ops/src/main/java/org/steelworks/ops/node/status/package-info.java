@@ -1,0 +1,2 @@
+/** The state of the cluster as the API and the dashboard show it, and what needs attention. */
+package org.steelworks.ops.node.status;

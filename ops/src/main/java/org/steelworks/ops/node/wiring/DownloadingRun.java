@@ -1,0 +1,162 @@
+package org.steelworks.ops.node.wiring;
+
+import java.io.IOException;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.Terminated;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.job.DownloadRequest;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.ops.jobs.data.DataAnswers;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+
+/**
+ * The run of a job that names hub models. It downloads them on a thread of its own, reports the progress as the reason why
+ * the job waits, and then starts the run proper as its child. A stop ends the download at once; a resume continues it.
+ */
+final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
+    private static final long REPORT_NS = 1_000_000_000L;
+
+    sealed interface Message {}
+
+    private record Asked(RunCommand command) implements Message {}
+
+    private record Progress(String sentence) implements Message {}
+
+    /** @param failure empty where all files are in the cache */
+    private record Downloaded(String failure) implements Message {}
+
+    private final DownloadRequest request;
+    private final Thread download;
+    private ActorRef<RunCommand> run;
+    private RunCommand.Scale scale;
+    private boolean ended;
+
+    static Behavior<RunCommand> launch(DownloadRequest request, HubSettings settings) {
+        Behavior<Message> behavior = Behaviors.setup(context -> new DownloadingRun(context, request, settings));
+        return Behaviors.transformMessages(
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+    }
+
+    private DownloadingRun(ActorContext<Message> context, DownloadRequest request, HubSettings settings) {
+        super(context);
+        this.request = request;
+        ActorRef<Message> self = context.getSelf();
+        download = new Thread(() -> self.tell(download(request, settings, self)), "steel-hub-download");
+        download.setDaemon(true);
+        download.setUncaughtExceptionHandler((thread, e) -> self.tell(new Downloaded("the download failed: " + e)));
+        download.start();
+    }
+
+    private static Downloaded download(DownloadRequest request, HubSettings settings, ActorRef<Message> self) {
+        Hub hub = new Hub(request.confined() ? settings.anonymous() : settings, new HubProgress() {
+            private long reportedNs = System.nanoTime() - REPORT_NS;
+
+            @Override
+            public void bytes(HubName model, long done, long total) {
+                if (System.nanoTime() - reportedNs >= REPORT_NS) {
+                    reportedNs = System.nanoTime();
+                    note("downloading " + model + ": " + Hub.size(done) + " of " + Hub.size(total));
+                }
+            }
+
+            @Override
+            public void note(String sentence) {
+                self.tell(new Progress(sentence));
+            }
+        });
+        for (HubUse use : request.models()) {
+            try {
+                hub.fetch(use.name(), use.part());
+            } catch (HubException e) {
+                return new Downloaded(use.key() + ": " + use.name() + ": " + e.getMessage());
+            }
+        }
+        return new Downloaded("");
+    }
+
+    @Override
+    public Receive<Message> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Progress.class, this::onProgress)
+                .onMessage(Downloaded.class, this::onDownloaded)
+                .onSignal(Terminated.class, this::onRunGone)
+                .onSignal(PostStop.class, signal -> {
+                    download.interrupt();
+                    return this;
+                })
+                .build();
+    }
+
+    private Behavior<Message> onAsked(Asked asked) {
+        RunCommand command = asked.command();
+        if (run != null) {
+            run.tell(command);
+        } else if (command instanceof RunCommand.Scale workers) {
+            scale = workers;
+        } else if (command instanceof RunCommand.ChangeData change) {
+            change.replyTo()
+                    .tell(DataAnswers.refused(
+                            new IOException("the job is still downloading its model: ask again once it runs")));
+        } else if (!ended) {
+            end(new RunUpdate.Stopped(request.step()));
+        }
+        return this;
+    }
+
+    private Behavior<Message> onProgress(Progress progress) {
+        if (!ended) {
+            request.replyTo().tell(new RunUpdate.Waiting(progress.sentence()));
+        }
+        return this;
+    }
+
+    private Behavior<Message> onDownloaded(Downloaded downloaded) {
+        if (ended) {
+            return this;
+        }
+        if (!downloaded.failure().isEmpty()) {
+            end(new RunUpdate.Failed(request.step(), downloaded.failure()));
+            return this;
+        }
+        request.replyTo().tell(new RunUpdate.Waiting(""));
+        try {
+            run = getContext().spawn(request.run().get(), "run", DispatcherSelector.blocking());
+        } catch (RecipeException e) {
+            end(new RunUpdate.Failed(request.step(), e.getMessage()));
+            return this;
+        }
+        getContext().watch(run);
+        if (scale != null) {
+            run.tell(scale);
+        }
+        return this;
+    }
+
+    /** The scheduler restarts a run that ended without a result, and logs the cause. */
+    private Behavior<Message> onRunGone(Terminated signal) throws Exception {
+        if (signal instanceof ChildFailed failed) {
+            throw failed.getCause() instanceof Exception cause ? cause : new IllegalStateException(failed.getCause());
+        }
+        return Behaviors.stopped();
+    }
+
+    private void end(RunUpdate result) {
+        ended = true;
+        request.replyTo().tell(result);
+    }
+}

@@ -1,0 +1,126 @@
+package org.steelworks.ops.node.wiring;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.TypedActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.HubModels;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobScheduler.Command;
+import org.steelworks.core.job.JobScheduler.Submit;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+
+/**
+ * Holds back a submission that names hub models until their commits and configurations are in this node's cache. The job
+ * scheduler reads only the cache, so it never waits for a network. Weights are left to {@link DownloadingRun}.
+ */
+final class HubLookups extends BehaviorInterceptor<Command, Command> {
+    /** Less than the time for which the HTTP API waits for the scheduler. A slower lookup continues in the background. */
+    static final Duration ANSWER_WITHIN = Duration.ofSeconds(7);
+
+    /** A lookup beyond 16 at once is dropped, and counts as one that took too long. */
+    private static final Executor THREADS = new ThreadPoolExecutor(
+            0,
+            16,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            work -> {
+                Thread thread = new Thread(work, "steel-hub-lookup");
+                thread.setDaemon(true);
+                return thread;
+            },
+            new ThreadPoolExecutor.DiscardPolicy());
+
+    private final HubSettings settings;
+    private final Duration limit;
+    private final Set<Command> lookedUp =
+            Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
+    private HubLookups(HubSettings settings, Duration limit) {
+        super(Command.class);
+        this.settings = settings;
+        this.limit = limit;
+    }
+
+    /** The scheduler with lookups before it, which answer a submission within {@code limit}. */
+    static Behavior<Command> before(Behavior<Command> scheduler, HubSettings settings, Duration limit) {
+        return Behaviors.intercept(() -> new HubLookups(settings, limit), scheduler);
+    }
+
+    /** The result of work that asks the hub, or an empty one once the limit has passed. */
+    static <T> CompletableFuture<Optional<T>> within(Duration limit, Supplier<T> work) {
+        return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), THREADS)
+                .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public Behavior<Command> aroundReceive(
+            TypedActorContext<Command> context, Command command, ReceiveTarget<Command> scheduler) {
+        if (command instanceof Submit submit && !lookedUp.remove(submit)) {
+            List<HubUse> uses =
+                    RunRecipes.reader().hubNames(submit.recipe(), submit.recipeName(), Path.of(submit.folder()));
+            if (!uses.isEmpty()) {
+                lookUp(submit, uses, context.asJava().getSelf());
+                return Behaviors.same();
+            }
+        }
+        return scheduler.apply(context, command);
+    }
+
+    private void lookUp(Submit submit, List<HubUse> uses, ActorRef<Command> self) {
+        HubSettings asking = JobOwner.confines(submit.owner()) ? settings.anonymous() : settings;
+        var unused = within(limit, () -> refusal(new Hub(asking, HubProgress.NONE), uses))
+                .thenApply(answer -> answer.orElseGet(
+                        () -> refusal(Hub.cacheOnly(settings), uses).map(notCached -> slow())))
+                .exceptionally(bug -> Optional.of(new JobAnswer.Refused(
+                        JobAnswer.Cause.UNAVAILABLE, "the lookup on the hub failed: " + bug, "Submit it again")))
+                .thenAccept(refusal -> refusal.ifPresentOrElse(submit.replyTo()::tell, () -> {
+                    lookedUp.add(submit);
+                    self.tell(submit);
+                }));
+    }
+
+    private static Optional<JobAnswer.Refused> refusal(HubModels hub, List<HubUse> uses) {
+        for (HubUse use : uses) {
+            try {
+                hub.pin(use);
+            } catch (HubException e) {
+                String folder = e.mayBePath(use.name()) ? "there is no such folder, and " : "";
+                return Optional.of(new JobAnswer.Refused(
+                        JobAnswer.Cause.INVALID_RECIPE,
+                        use.key() + ": " + use.name() + ": " + folder + e.reason(),
+                        e.hint()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private JobAnswer.Refused slow() {
+        return new JobAnswer.Refused(
+                JobAnswer.Cause.UNAVAILABLE,
+                "the hub has not described the recipe's models within " + limit.toSeconds()
+                        + " s; the node keeps asking, and nothing was submitted",
+                "Submit it again in a minute, or check the node's network and HF_ENDPOINT");
+    }
+}

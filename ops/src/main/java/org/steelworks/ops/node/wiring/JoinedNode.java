@@ -1,0 +1,220 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.UncheckedIOException;
+import java.time.Clock;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.steelworks.core.aeron.DataPlaneLost;
+import org.steelworks.core.aeron.MediaDriverRefused;
+import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.node.Node;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.data.clean.actor.UnitHost;
+import org.steelworks.ops.jobs.eval.EvalHost;
+import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.node.metrics.Meters;
+import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.WorkerControl;
+import org.steelworks.ops.node.process.WorkerSettings;
+import org.steelworks.ops.node.process.WorkerStreams;
+import org.steelworks.ops.node.process.WorkerSupervisor;
+import org.steelworks.ops.node.status.ActorHealthReporter;
+import org.steelworks.ops.node.status.BoardPost;
+
+/** A node without the role control: it has workers, cleans and feeds runs as its roles say; no journal and no API. Any thread. */
+public final class JoinedNode implements AutoCloseable {
+    /** What waits for disks besides the streams of units. */
+    private static final int OTHER_BLOCKING_THREADS = 16;
+
+    private static final long DRAIN_POLL_MS = 100;
+    private static final long DRAIN_ANSWER_S = 30;
+
+    private final Node node;
+    private final NodeFeed feed;
+    private final KeptWorkers kept;
+
+    private JoinedNode(Node node, NodeFeed feed, KeptWorkers kept) {
+        this.kept = kept;
+        this.node = node;
+        this.feed = feed;
+    }
+
+    /**
+     * Starts a node, which joins its cluster as soon as one of the seed nodes answers, and again after it was put out.
+     *
+     * @throws NodeFailure where folder, port, or memory for streams are not to be had
+     */
+    public static JoinedNode start(NodeFile file) {
+        Config all = withBlockingThreads(file.config());
+        NodeSettings settings = NodeSettings.from(all);
+        NodeFeed feed = null;
+        try {
+            feed = NodeFeed.start(all, settings, slots(all, settings));
+            NodeFeed started = feed;
+            WorkerStreams streams = new WorkerStreams();
+            KeptWorkers kept = new KeptWorkers();
+            return new JoinedNode(
+                    Node.start(settings, incarnation -> guardian(all, settings, started, streams, kept, incarnation)),
+                    feed,
+                    kept);
+        } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
+            if (feed != null) {
+                feed.close();
+            }
+            throw new NodeFailure(e.getMessage(), e);
+        }
+    }
+
+    private static int slots(Config config, NodeSettings settings) {
+        return settings.roles().contains("gpu") ? config.getInt("steel.worker.slots") : 0;
+    }
+
+    private static Behavior<Void> guardian(
+            Config config,
+            NodeSettings settings,
+            NodeFeed feed,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            int incarnation) {
+        return Behaviors.setup(context -> {
+            Clock clock = Clock.systemUTC();
+            ActorHealth health = new ActorHealth(settings.name(), clock);
+            context.spawn(ActorHealthReporter.create(health), "actor-health");
+            ActorRef<BoardPost.Command> post = context.spawn(BoardPost.create(), "board-post");
+            context.spawn(
+                    NodeGuardian.reader(config, settings, clock, post), "node-reader", DispatcherSelector.blocking());
+            if (settings.roles().contains("data")) {
+                context.spawn(unitHost(config, health), "unit-host");
+                context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props());
+            }
+            if (settings.roles().contains("gpu")) {
+                context.spawn(
+                        EvalHost.create(slots(config, settings), settings.dir()),
+                        "evaluation-host",
+                        DispatcherSelector.blocking());
+                Behavior<WorkerSupervisor.Command> workers = health.watched(
+                        WorkerSupervisor.Command.class,
+                        "worker supervisor",
+                        supervisor(config, settings, feed, streams, kept, clock, post, incarnation));
+                Props props = DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX);
+                if (refusal(settings).isEmpty()) {
+                    context.spawn(workers, "workers", props);
+                } else {
+                    // its processes would be started for nothing with each try
+                    context.spawn(OnceMember.of(workers, "workers", props), "workers-later");
+                }
+            }
+            return Behaviors.empty();
+        });
+    }
+
+    private static Behavior<WorkerSupervisor.Command> supervisor(
+            Config config,
+            NodeSettings settings,
+            NodeFeed feed,
+            WorkerStreams streams,
+            KeptWorkers kept,
+            Clock clock,
+            ActorRef<BoardPost.Command> post,
+            int incarnation) {
+        BoardNews news = new BoardNews(update -> post.tell(new BoardPost.Tell(update)), job -> {}, new Meters(), clock);
+        WorkerSettings workers = NodeWorkers.settings(
+                config,
+                settings,
+                feed.driver().driverFolder(),
+                slots(config, settings),
+                config.getInt("steel.worker.threads"),
+                incarnation);
+        return WorkerSupervisor.create(workers, streams, kept, clock, news::slot);
+    }
+
+    private static String refusal(NodeSettings settings) {
+        return JoinRefusals.reason(settings.name());
+    }
+
+    /** What does units of cleanings on a node with the role {@code data}. */
+    static Behavior<Void> unitHost(Config config, ActorHealth health) {
+        return UnitHost.kept(
+                health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config))),
+                ActorHealth.props());
+    }
+
+    private static int threads(Config config) {
+        int wanted = config.getInt("steel.data.threads");
+        return wanted == 0 ? Runtime.getRuntime().availableProcessors() : wanted;
+    }
+
+    /** The same with enough threads that wait for disks: the stream of each unit in work has one. */
+    static Config withBlockingThreads(Config config) {
+        return ConfigFactory.parseMap(Map.of(
+                        "pekko.actor.default-blocking-io-dispatcher.thread-pool-executor.fixed-pool-size",
+                        OTHER_BLOCKING_THREADS + 2 * threads(config)))
+                .withFallback(config);
+    }
+
+    /** Its present actor system. */
+    public ActorSystem<?> system() {
+        return node.system();
+    }
+
+    /** Whether it belongs to the cluster now. */
+    public boolean isMember() {
+        return Cluster.get(node.system()).selfMember().status() == MemberStatus.up()
+                && refusal().isEmpty();
+    }
+
+    /** Why the cluster did not let it in when it last asked; empty where it did, or was not there. */
+    public String refusal() {
+        return refusal(node.settings());
+    }
+
+    /**
+     * Waits until the runs have released this node's workers, which may take as long as a checkpoint.
+     *
+     * @return false if that was given up because the node is outside its cluster or does not answer
+     */
+    public boolean drain() throws InterruptedException {
+        while (isMember() && reachesControl()) {
+            try {
+                if (WorkerControl.leave(node.system(), node.settings().name())
+                        .toCompletableFuture()
+                        .get(DRAIN_ANSWER_S, TimeUnit.SECONDS)
+                        .done()) {
+                    return true;
+                }
+            } catch (ExecutionException | TimeoutException e) {
+                return false;
+            }
+            TimeUnit.MILLISECONDS.sleep(DRAIN_POLL_MS);
+        }
+        return false;
+    }
+
+    private boolean reachesControl() {
+        var cluster = Cluster.get(node.system()).state();
+        return StreamSupport.stream(cluster.getMembers().spliterator(), false)
+                .anyMatch(member ->
+                        member.hasRole("control") && !cluster.getUnreachable().contains(member));
+    }
+
+    /** Leaves the cluster and waits for the end. */
+    @Override
+    public void close() {
+        node.close();
+        kept.close();
+        feed.close();
+    }
+}

@@ -1,0 +1,273 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.aeron.DataPlaneLost;
+import org.steelworks.core.aeron.MediaDriverRefused;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.node.Node;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.node.http.HttpServer;
+import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.WorkerStreams;
+import org.steelworks.ops.node.process.WorkerSupervisor;
+
+/**
+ * One node with everything that runs on a machine: media driver, cluster member, job scheduler, worker slots, feed, API
+ * and dashboard. The embedded cluster of {@code train} and {@code quickstart}, and each machine's process of a larger
+ * one. Methods may be called from any thread.
+ */
+public final class LocalNode implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
+    private static final Duration START = Duration.ofSeconds(60);
+    private static final Duration ASK = Duration.ofSeconds(20);
+    /**
+     * What to start.
+     *
+     * @param dir folder of the node's files
+     * @param slots worker processes
+     * @param threads of each worker's kernels
+     * @param httpPort of API and dashboard, 0 for a free one
+     * @param holdsJobs whether jobs of the node's last life wait until they are asked for, because their folder or
+     *     workers may be others now; otherwise they go on at once
+     * @param settings further settings of {@code steel.*} and {@code pekko.*}, above all files
+     */
+    public record Options(
+            Path dir, int slots, int threads, int httpPort, boolean holdsJobs, Map<String, Object> settings) {
+        public Options {
+            settings = Map.copyOf(settings);
+        }
+
+        /** A node that goes on with its jobs. */
+        public Options(Path dir, int slots, int threads, int httpPort, Map<String, Object> settings) {
+            this(dir, slots, threads, httpPort, false, settings);
+        }
+
+        /** The node of one command, such as {@code train}, which asks for its job itself. */
+        public static Options embedded(Path dir, int slots, int threads, int httpPort) {
+            return new Options(dir, slots, threads, httpPort, true, Map.of());
+        }
+    }
+
+    private final NodeFeed feed;
+    private final Node node;
+    private final KeptWorkers kept;
+    private final Tokens tokens;
+    private final SlotBook slots;
+    private final AtomicReference<Started> started;
+    private final AtomicBoolean suspended = new AtomicBoolean();
+
+    /** What the guardian hands out once everything runs. */
+    record Started(
+            ActorRef<JobScheduler.Command> scheduler,
+            ActorRef<WorkerSupervisor.Command> workers,
+            List<HttpServer> http) {}
+
+    private LocalNode(
+            NodeFeed feed,
+            Node node,
+            KeptWorkers kept,
+            Tokens tokens,
+            SlotBook slots,
+            AtomicReference<Started> started) {
+        this.feed = feed;
+        this.node = node;
+        this.kept = kept;
+        this.tokens = tokens;
+        this.slots = slots;
+        this.started = started;
+    }
+
+    /**
+     * Starts a node and waits until it serves.
+     *
+     * @throws NodeFailure naming what cannot start, and why
+     */
+    public static LocalNode start(Options options) {
+        Config config = config(options);
+        NodeSettings settings = NodeSettings.from(config);
+        Deque<AutoCloseable> opened = new ArrayDeque<>();
+        try {
+            return start(options, config, settings, opened);
+        } catch (IOException e) {
+            throw closed(
+                    opened,
+                    new NodeFailure("the node's folder " + settings.dir() + " cannot be used: " + e.getMessage(), e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw closed(opened, new NodeFailure("interrupted while the node started", e));
+        } catch (ExecutionException e) {
+            throw closed(opened, new NodeFailure(e.getCause().getMessage(), e.getCause()));
+        } catch (TimeoutException e) {
+            throw closed(
+                    opened,
+                    new NodeFailure(
+                            "the node did not start within " + START.toSeconds() + " s: is this machine very busy?",
+                            e));
+        } catch (IllegalStateException | UncheckedIOException | MediaDriverRefused | DataPlaneLost e) {
+            throw closed(opened, new NodeFailure(e.getMessage(), e));
+        }
+    }
+
+    private static LocalNode start(Options options, Config config, NodeSettings settings, Deque<AutoCloseable> opened)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        NodeFeed feed = NodeFeed.start(config, settings, options.slots());
+        opened.push(feed);
+        Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom());
+        CompletableFuture<Started> ready = new CompletableFuture<>();
+        AtomicReference<Started> started = new AtomicReference<>();
+        SlotBook slots = new SlotBook(options.slots());
+        KeptWorkers kept = new KeptWorkers();
+        opened.push(kept);
+        NodeGuardian guardian = new NodeGuardian(
+                options,
+                config,
+                settings,
+                feed,
+                tokens,
+                new WorkerStreams(),
+                kept,
+                slots,
+                new AtomicBoolean(options.holdsJobs()),
+                ready,
+                started);
+        Node node = Node.start(settings, guardian::behavior);
+        opened.push(node);
+        // a node that the cluster refuses ends without being closed
+        var unused = node.closed().thenRun(kept::close);
+        ready.get(START.toMillis(), TimeUnit.MILLISECONDS);
+        return new LocalNode(feed, node, kept, tokens, slots, started);
+    }
+
+    private static NodeFailure closed(Deque<AutoCloseable> opened, NodeFailure failure) {
+        for (AutoCloseable each : opened) {
+            try {
+                each.close();
+            } catch (Exception e) {
+                failure.addSuppressed(e);
+            }
+        }
+        return failure;
+    }
+
+    private static Config config(Options options) {
+        Map<String, Object> values = new HashMap<>();
+
+        values.put("steel.node.name", "node-1");
+        values.put("steel.node.dir", options.dir().toAbsolutePath().toString());
+        values.put("steel.node.host", "127.0.0.1");
+        values.put("steel.node.port", 0);
+        values.put("steel.node.roles", List.of("control", "data", "gpu"));
+        values.put("steel.http.port", options.httpPort());
+        values.putAll(options.settings());
+        return JoinedNode.withBlockingThreads(
+                ConfigFactory.parseMap(values, "the command line").withFallback(ConfigFactory.load()));
+    }
+
+    /** Address of API and dashboard. */
+    public String url() {
+        return started.get().http().get(0).url();
+    }
+
+    /** The one at which other machines reach them; empty where they do not. */
+    public Optional<String> outsideUrl() {
+        return started.get().http().stream().skip(1).findFirst().map(HttpServer::url);
+    }
+
+    /** The file with the administrator's token. */
+    public Path tokenFile() {
+        return tokens.tokenFile();
+    }
+
+    public ActorSystem<?> system() {
+        return node.system();
+    }
+
+    /** Asks the job scheduler. */
+    public JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
+        return ask(command, ASK);
+    }
+
+    /** The same where the answer takes its time. */
+    JobAnswer ask(java.util.function.Function<ActorRef<JobAnswer>, JobScheduler.Command> command, Duration within) {
+        return join(AskPattern.<JobScheduler.Command, JobAnswer>ask(
+                started.get().scheduler(), command::apply, within, node.system().scheduler()));
+    }
+
+    /** Why no worker of this node can start any more, or empty while one may. */
+    public String workersGivenUp() {
+        return slots.givenUp();
+    }
+
+    /** Kills a slot's process as a fault would; false where there is no such slot. */
+    public boolean killWorker(int slot) {
+        return join(AskPattern.<WorkerSupervisor.Command, Boolean>ask(
+                started.get().workers(),
+                replyTo -> new WorkerSupervisor.KillWorker(slot, replyTo),
+                ASK,
+                node.system().scheduler()));
+    }
+
+    private static <T> T join(CompletionStage<T> stage) {
+        try {
+            return stage.toCompletableFuture().join();
+        } catch (CompletionException e) {
+            throw new NodeFailure("the node did not answer: " + e.getCause().getMessage(), e.getCause());
+        }
+    }
+
+    /**
+     * Has the runs that end with this node save their last decided step, see {@link Suspension}. Nothing starts on this node
+     * afterwards: close it.
+     *
+     * @param console hears what is done, for people
+     */
+    public void suspend(Consumer<String> console) {
+        if (suspended.getAndSet(true)) {
+            return;
+        }
+        try {
+            new Suspension(this, console).run();
+        } catch (NodeFailure e) {
+            LOG.warn("the node ends without word of its runs", e);
+            console.accept("The job scheduler does not answer: its jobs go on from their newest checkpoints");
+        }
+    }
+
+    /** Ends in order: runs are saved first. */
+    @Override
+    public void close() {
+        suspend(LOG::info);
+        node.close();
+        kept.close();
+        feed.close();
+    }
+}

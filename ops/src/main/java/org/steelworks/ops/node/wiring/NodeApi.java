@@ -1,0 +1,193 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.stream.Materializer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.jobs.download.DownloadHost;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.standby.UploadPeers;
+import org.steelworks.ops.jobs.upload.UploadCopies;
+import org.steelworks.ops.jobs.upload.UploadSettings;
+import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.jobs.upload.UploadUsers;
+import org.steelworks.ops.jobs.upload.Uploads;
+import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessSettings;
+import org.steelworks.ops.node.dashboard.Dashboard;
+import org.steelworks.ops.node.http.ApiRoutes;
+import org.steelworks.ops.node.http.AuditLog;
+import org.steelworks.ops.node.http.DownloadRoute;
+import org.steelworks.ops.node.http.Endpoint;
+import org.steelworks.ops.node.http.HttpServer;
+import org.steelworks.ops.node.http.HttpSettings;
+import org.steelworks.ops.node.http.RecipeCheck;
+import org.steelworks.ops.node.http.Router;
+import org.steelworks.ops.node.http.RunCurves;
+import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.metrics.Meters;
+import org.steelworks.ops.node.status.ClusterStateSource;
+
+/** API and dashboard of a node. */
+final class NodeApi {
+    private NodeApi() {}
+
+    /**
+     * Refuses settings of {@code steel.http} that no server can have, and a port that is taken: to be called before anything
+     * of a node starts.
+     *
+     * @throws IllegalArgumentException naming the key, its value and what to do
+     * @throws NodeFailure naming the port
+     */
+    static void check(Config config) {
+        for (HttpSettings http : servers(config)) {
+            try (ServerSocket probe = new ServerSocket()) {
+                probe.bind(new InetSocketAddress(http.bind(), http.port()));
+            } catch (IOException e) {
+                throw unbound(http, e);
+            }
+        }
+    }
+
+    private static List<HttpSettings> servers(Config config) {
+        List<HttpSettings> servers = new ArrayList<>(List.of(HttpSettings.from(config)));
+        HttpSettings.outside(config).ifPresent(servers::add);
+        return servers;
+    }
+
+    private static NodeFailure unbound(HttpSettings http, Throwable failure) {
+        return new NodeFailure(
+                "port " + http.port() + " of " + http.bind() + " cannot be bound (" + failure.getMessage()
+                        + "; is another node running?): choose another with --port or steel.http.port",
+                failure);
+    }
+
+    /**
+     * Binds the ports of {@code steel.http}; fails with a {@link NodeFailure} that names the one that is not to be had.
+     *
+     * @return the server of this machine, and behind it the one for others where there is one
+     */
+    static CompletionStage<List<HttpServer>> serve(
+            ActorSystem<Void> system,
+            Config config,
+            NodeSettings settings,
+            Tokens tokens,
+            ClusterStateSource state,
+            ActorRef<JobScheduler.Command> scheduler,
+            Meters meters) {
+        List<HttpSettings> servers;
+        Access access;
+        UploadStore store;
+        try {
+            servers = servers(config);
+            store = new UploadStore(UploadSettings.from(config, settings.jobs().dir()), Clock.systemUTC());
+            access = new Access(
+                    AccessSettings.from(config, settings.dir(), settings.jobs().dir()), HubSettings.ofProcess());
+        } catch (IllegalArgumentException | ConfigException e) {
+            return CompletableFuture.failedFuture(new NodeFailure(e.getMessage(), e));
+        }
+        tokens.shareIn(settings.jobs().database(), settings.name(), system);
+        Uploads uploads = new Uploads(
+                store,
+                new UploadUsers(system, scheduler),
+                settings.jobs().copied() ? UploadPeers.start(system, store) : UploadCopies.NONE);
+        uploads.sweepRegularly();
+        RunCurves curves = new RunCurves();
+        List<Endpoint> api = new ApiRoutes(
+                        system,
+                        scheduler,
+                        state,
+                        meters,
+                        curves,
+                        settings.dir(),
+                        tokens,
+                        recipeCheck(config, settings),
+                        access,
+                        uploads)
+                .endpoints();
+        AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
+        system.getWhenTerminated().whenComplete((done, failure) -> audit.close());
+        CompletionStage<List<HttpServer>> bound = CompletableFuture.completedFuture(List.of());
+        List<Endpoint> routes = new ArrayList<>(api);
+        routes.addAll(new DownloadRoute(system, scheduler, state, DownloadHost.singleton(system)).endpoints());
+        for (HttpSettings http : servers) {
+            Dashboard dashboard =
+                    new Dashboard(system, state, curves, tokens, http.tls().isPresent());
+            bound = bound.thenCompose(before -> bind(system, http, routes, dashboard, tokens, audit)
+                    .thenApply(server ->
+                            Stream.concat(before.stream(), Stream.of(server)).toList()));
+        }
+        return bound;
+    }
+
+    private static CompletionStage<HttpServer> bind(
+            ActorSystem<Void> system,
+            HttpSettings http,
+            List<Endpoint> api,
+            Dashboard dashboard,
+            Tokens tokens,
+            AuditLog audit) {
+        List<Endpoint> endpoints = new ArrayList<>(api);
+        endpoints.addAll(dashboard.endpoints());
+        Router router = new Router(
+                endpoints,
+                tokens,
+                Materializer.createMaterializer(system),
+                http.bodyTimeout(),
+                dashboard::problemPage,
+                Long.toString(System.currentTimeMillis(), Character.MAX_RADIX),
+                audit);
+        return HttpServer.bind(system, http, router::handle).handle((server, failure) -> {
+            if (failure != null) {
+                throw unbound(http, failure instanceof CompletionException ? failure.getCause() : failure);
+            }
+            return server;
+        });
+    }
+
+    /** Looks for what a recipe names where this node would look for it. */
+    private static RecipeCheck recipeCheck(Config config, NodeSettings settings) {
+        ShardCopies copies = NodeFeed.copies(config);
+        boolean others = NodeFeed.joinable(settings);
+        MissingFilesRule rule = new MissingFilesRule(
+                settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
+        HubSettings hub = HubSettings.ofProcess();
+        RecipeCheck.Found nothing = new RecipeCheck.Found(List.of(), List.of());
+        RecipeCheck check = (text, name, folder, confined) -> {
+            RecipeReader recipes =
+                    RunRecipes.reader().withHub(new Hub(confined ? hub.anonymous() : hub, HubProgress.NONE));
+            try {
+                return rule.decide(
+                        RecipeFiles.missing(recipes.read(text, name, folder, Overrides.none()), copies::here));
+            } catch (RecipeException e) {
+                return nothing;
+            }
+        };
+        return (text, name, folder, confined) ->
+                RunRecipes.reader().hubNames(text, name, folder).isEmpty()
+                        ? check.look(text, name, folder, confined)
+                        : HubLookups.within(HubLookups.ANSWER_WITHIN, () -> check.look(text, name, folder, confined))
+                                .join()
+                                .orElse(nothing);
+    }
+}

@@ -1,0 +1,233 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigParseOptions;
+import com.typesafe.config.ConfigSyntax;
+import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueFactory;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.recipe.NearestName;
+import org.steelworks.ops.admin.join.BindAddress;
+import org.steelworks.ops.admin.join.HostRule;
+import org.steelworks.ops.admin.join.LocalSettings;
+
+/**
+ * The settings of one node of a cluster, in a file over the {@code reference.conf} of the modules. Strict: a key that is
+ * not there, a value of another type, and what this version cannot do are refused with line, key and what to do.
+ */
+public final class NodeFile {
+    private static final String DIR = "steel.node.dir";
+    private static final List<String> NEEDED = List.of("steel.node.name", DIR, "steel.node.roles");
+
+    private final Config own;
+    private final Config all;
+    private final NodeSettings settings;
+
+    private NodeFile(Config own, Config all, NodeSettings settings) {
+        this.own = own;
+        this.all = all;
+        this.settings = settings;
+    }
+
+    /**
+     * Reads a file. A relative {@code steel.node.dir} counts from the file's folder.
+     *
+     * @throws IllegalArgumentException naming file, line and key
+     */
+    public static NodeFile read(Path file) {
+        return read(file, LocalSettings.NONE);
+    }
+
+    /**
+     * Reads the file that {@code steel node --join} wrote, and adds the machine's own settings.
+     *
+     * @param local from {@link #local}; a key that {@code file} sets too is refused
+     */
+    public static NodeFile read(Path file, LocalSettings local) {
+        try {
+            Config reference = ConfigFactory.defaultReference();
+            Config written = parse(file);
+            refuseRepeated(written, local.values());
+            Config given = written.withFallback(local.values());
+            for (String key : NEEDED) {
+                if (!given.hasPath(key)) {
+                    throw new IllegalArgumentException(
+                            file + ": the key " + key + " is missing; every node of a cluster sets its own");
+                }
+            }
+            Config own = given.withValue(
+                            DIR,
+                            ConfigValueFactory.fromAnyRef(file.toAbsolutePath()
+                                    .resolveSibling(given.getString(DIR))
+                                    .normalize()
+                                    .toString()))
+                    .resolve();
+            Config all = own.withFallback(ConfigFactory.load());
+            all.checkValid(reference, "steel");
+            NodeSettings settings = NodeSettings.from(all);
+            refuseUnsupported(file, own, all, settings);
+            return new NodeFile(own, all, settings);
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Reads the settings that a machine adds to those of its join file.
+     *
+     * @throws IllegalArgumentException naming file, line and key
+     */
+    public static LocalSettings local(Path file) {
+        try {
+            Config local = parse(file).resolve();
+            local.withFallback(ConfigFactory.load()).checkValid(ConfigFactory.defaultReference(), "steel");
+            return new LocalSettings(local);
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private static Config parse(Path file) {
+        Config given = ConfigFactory.parseFile(
+                file.toFile(),
+                ConfigParseOptions.defaults()
+                        .setAllowMissing(false)
+                        .setSyntax(ConfigSyntax.CONF)
+                        .setOriginDescription(file.toString()));
+        refuseUnknown(file, given.root(), "", known(ConfigFactory.defaultReference()));
+        return given;
+    }
+
+    private static void refuseRepeated(Config written, Config local) {
+        for (Map.Entry<String, ConfigValue> entry : local.entrySet()) {
+            if (written.hasPath(entry.getKey())) {
+                throw new IllegalArgumentException(place(entry.getValue()) + ": " + entry.getKey()
+                        + " comes from the join file or from --workers, --dir or --https: remove it here");
+            }
+        }
+    }
+
+    /** File and line of a value. */
+    private static String place(ConfigValue value) {
+        return value.origin().withLineNumber(-1).description() + " line "
+                + value.origin().lineNumber();
+    }
+
+    private static Set<String> known(Config reference) {
+        Set<String> known = new TreeSet<>();
+        reference.getConfig("steel").entrySet().forEach(entry -> known.add("steel." + entry.getKey()));
+        return known;
+    }
+
+    private static void refuseUnknown(Path file, ConfigObject object, String above, Set<String> known) {
+        for (Map.Entry<String, ConfigValue> entry : object.entrySet()) {
+            String key = above + ConfigUtil.quoteString(entry.getKey()).replaceAll("^\"([A-Za-z0-9-]+)\"$", "$1");
+            boolean section = known.stream().anyMatch(name -> name.startsWith(key + "."));
+            if (section && entry.getValue() instanceof ConfigObject inner) {
+                refuseUnknown(file, inner, key + ".", known);
+            } else if (!known.contains(key)) {
+                throw new IllegalArgumentException(
+                        file + " line " + entry.getValue().origin().lineNumber() + ": "
+                                + (section ? key + " is a section with keys of its own" : key + " is unknown")
+                                + NearestName.of(key, known)
+                                        .map(name -> "; did you mean " + name + "?")
+                                        .orElse("; all keys are described in the reference.conf files"));
+            }
+        }
+    }
+
+    private static void refuseUnsupported(Path file, Config own, Config all, NodeSettings settings) {
+        boolean control = settings.roles().contains("control");
+        if (!control && settings.seedNodes().isEmpty()) {
+            throw unsupported(
+                    file,
+                    own,
+                    "steel.node.roles",
+                    "a node without the role control joins others: name one in steel.cluster.seed-nodes");
+        }
+        String unusable = HostRule.refusal(settings.host());
+        if (!unusable.isEmpty()) {
+            throw unsupported(file, own, "steel.node.host", unusable);
+        }
+        try {
+            unusable = BindAddress.refusal(all.getString(NodeSettings.BIND));
+        } catch (SocketException e) {
+            unusable = "this machine's addresses cannot be listed (" + e.getMessage() + ")";
+        }
+        if (!unusable.isEmpty()) {
+            throw unsupported(file, own, NodeSettings.BIND, unusable);
+        }
+        NodeFeed.copies(all);
+        if (all.getInt("steel.data.threads") < 0 || all.getInt("steel.data.threads") > 1024) {
+            throw unsupported(file, own, "steel.data.threads", "it must be from 0 to 1024");
+        }
+        if (all.getInt("steel.worker.slots") < 0 || all.getInt("steel.worker.slots") > 1022) {
+            throw unsupported(file, own, "steel.worker.slots", "it must be from 0 to 1022");
+        }
+        if (all.getInt("steel.worker.threads") < 1 || all.getInt("steel.worker.threads") > 1024) {
+            throw unsupported(file, own, "steel.worker.threads", "it must be from 1 to 1024");
+        }
+    }
+
+    private static IllegalArgumentException unsupported(Path file, Config own, String key, String why) {
+        String place = own.hasPath(key) ? place(own.getValue(key)) : file.toString();
+        return new IllegalArgumentException(place + ": " + key + ": " + why);
+    }
+
+    public String name() {
+        return settings.name();
+    }
+
+    /** Whether the node runs jobs, API and dashboard; otherwise it cleans and feeds. */
+    public boolean isControl() {
+        return settings.roles().contains("control");
+    }
+
+    /** The database of the jobs, if this is a control node. */
+    public JobSettings.Database database() {
+        return settings.jobs().database();
+    }
+
+    /** Everything that the node is started from. */
+    Config config() {
+        return all;
+    }
+
+    /** The same for a node with the role control. */
+    public LocalNode.Options options() {
+        Map<String, Object> values = new HashMap<>();
+        own.entrySet()
+                .forEach(entry -> values.put(entry.getKey(), entry.getValue().unwrapped()));
+        return new LocalNode.Options(
+                settings.dir(),
+                settings.roles().contains("gpu") ? all.getInt("steel.worker.slots") : 0,
+                all.getInt("steel.worker.threads"),
+                all.getInt("steel.http.port"),
+                values);
+    }
+
+    /** Control nodes that it joins, for people. */
+    public String joins() {
+        return String.join(" or ", settings.seedNodes());
+    }
+
+    /** Name, roles and address for people. */
+    public String described() {
+        return settings.name() + " " + new TreeSet<>(settings.roles()) + " at " + settings.host()
+                + (settings.port() == 0 ? ", a free port" : ":" + settings.port())
+                + (all.getString(NodeSettings.BIND).isEmpty() ? "" : ", listens at " + all.getString(NodeSettings.BIND))
+                + (settings.seedNodes().isEmpty() ? "" : ", joins " + String.join(", ", settings.seedNodes()));
+    }
+}

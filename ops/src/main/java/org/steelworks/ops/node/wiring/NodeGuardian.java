@@ -1,0 +1,208 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.node.MembershipWatcher;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.data.feed.RunFeeder;
+import org.steelworks.ops.jobs.eval.EvalHost;
+import org.steelworks.ops.jobs.files.Copies;
+import org.steelworks.ops.jobs.files.RunFiles;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.standby.CatchUp;
+import org.steelworks.ops.jobs.standby.JobsFolderHost;
+import org.steelworks.ops.jobs.standby.Standby;
+import org.steelworks.ops.jobs.standby.StandbyBook;
+import org.steelworks.ops.jobs.train.TrainingLauncher;
+import org.steelworks.ops.jobs.version.ProductVersion;
+import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.metrics.JobMeters;
+import org.steelworks.ops.node.metrics.LetterCounter;
+import org.steelworks.ops.node.metrics.Meters;
+import org.steelworks.ops.node.metrics.PeerDoubt;
+import org.steelworks.ops.node.metrics.RemoteTraffic;
+import org.steelworks.ops.node.process.KeptWorkers;
+import org.steelworks.ops.node.process.WorkerSettings;
+import org.steelworks.ops.node.process.WorkerStreams;
+import org.steelworks.ops.node.process.WorkerSupervisor;
+import org.steelworks.ops.node.status.ActorHealthReporter;
+import org.steelworks.ops.node.status.BoardPost;
+import org.steelworks.ops.node.status.NodeReader;
+import org.steelworks.ops.node.status.StatusBoard;
+
+/**
+ * What one actor system of a node runs: the composition root of its actors.
+ *
+ * @param holdsJobs whether jobs of the node's last life wait until they are asked for
+ * @param ready told once everything runs, or why it cannot
+ * @param newest what runs now: a node that was put out of its cluster has another actor system
+ */
+record NodeGuardian(
+        LocalNode.Options options,
+        Config config,
+        NodeSettings settings,
+        NodeFeed feed,
+        Tokens tokens,
+        WorkerStreams streams,
+        KeptWorkers kept,
+        SlotBook slots,
+        AtomicBoolean holdsJobs,
+        CompletableFuture<LocalNode.Started> ready,
+        AtomicReference<LocalNode.Started> newest) {
+
+    Behavior<Void> behavior(int incarnation) {
+        return Behaviors.setup(context -> {
+            start(context, incarnation);
+            return Behaviors.empty();
+        });
+    }
+
+    private void start(ActorContext<Void> context, int incarnation) {
+        ActorSystem<Void> system = context.getSystem();
+        Clock clock = Clock.systemUTC();
+        Meters meters = new Meters();
+        ActorHealth health = new ActorHealth(settings.name(), clock);
+        context.spawn(ActorHealthReporter.create(health), "actor-health");
+        context.spawn(LetterCounter.create(meters), "letters");
+        ActorRef<StatusBoard.Command> board = context.spawn(
+                health.watched(
+                        StatusBoard.Command.class,
+                        "status board",
+                        StatusBoard.create(clock, settings.name(), settings.dir())),
+                "status-board",
+                ActorHealth.props());
+        ActorRef<BoardPost.Command> post = context.spawn(BoardPost.create(), "board-post");
+        meters.peers(new PeerDoubt(system));
+        RemoteTraffic.ID.get(system).into(meters);
+        ActorRef<JobMeters.Command> jobMeters =
+                context.spawn(JobMeters.create(meters, clock), "job-meters", DispatcherSelector.blocking());
+        BoardNews news = new BoardNews(
+                update -> post.tell(new BoardPost.Tell(update)),
+                job -> jobMeters.tell(new JobMeters.Cleaned(job)),
+                meters,
+                clock);
+        context.spawn(reader(config, settings, clock, post), "node-reader", DispatcherSelector.blocking());
+        context.spawn(
+                MembershipWatcher.create(context.spawn(
+                        Behaviors.<ClusterView>receiveMessage(view -> {
+                            board.tell(new StatusBoard.MembersChanged(view));
+                            return Behaviors.same();
+                        }),
+                        "members")),
+                "membership");
+        ActorRef<WorkerSupervisor.Command> workers = context.spawn(
+                health.watched(
+                        WorkerSupervisor.Command.class,
+                        "worker supervisor",
+                        WorkerSupervisor.create(workers(incarnation), streams, kept, clock, status -> {
+                            slots.changed(status);
+                            news.slot(status);
+                        })),
+                "workers",
+                DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
+        RunFeeder.OwnNode feeds = new RunFeeder.OwnNode(
+                context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props()),
+                settings.name(),
+                NodeFeed.joinable(settings));
+        StandbyBook book = new StandbyBook(settings.jobs().dir(), System::nanoTime);
+        TrainingLauncher.Surroundings surroundings = new TrainingLauncher.Surroundings(
+                feeds,
+                news::run,
+                clock,
+                meters,
+                health,
+                settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
+                copies(context, book),
+                settings.jobs().copied() ? new CatchUp(system, settings.jobs().dir(), book) : run -> {});
+        ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
+                system,
+                JobScheduler.create(
+                        settings.jobs(),
+                        RunRecipes.reader(),
+                        new RunDirector(surroundings),
+                        clock,
+                        // jobs of this process's own life go on when its scheduler starts again
+                        () -> holdsJobs.getAndSet(false),
+                        scheduling -> health.watched(
+                                JobScheduler.Command.class,
+                                "job scheduler",
+                                HubLookups.before(scheduling, HubSettings.ofProcess(), HubLookups.ANSWER_WITHIN))),
+                DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
+        if (settings.roles().contains("data")) {
+            context.spawn(JoinedNode.unitHost(config, health), "unit-host");
+        }
+        if (options.slots() > 0) {
+            context.spawn(
+                    EvalHost.create(options.slots(), settings.dir()), "evaluation-host", DispatcherSelector.blocking());
+        }
+        countWorkers(context, scheduler);
+        var unused = NodeApi.serve(
+                        system, config, settings, tokens, StatusBoard.source(board, system), scheduler, meters)
+                .whenComplete((servers, failure) -> {
+                    if (failure == null) {
+                        newest.set(new LocalNode.Started(scheduler, workers, servers));
+                        ready.complete(newest.get());
+                    } else {
+                        ready.completeExceptionally(failure);
+                    }
+                });
+    }
+
+    /** Where control nodes share no folder of jobs, each has copies of the others' runs. */
+    private Function<Path, Copies> copies(ActorContext<Void> context, StandbyBook book) {
+        if (!settings.jobs().copied()) {
+            return run -> Copies.NONE;
+        }
+        Path dir = settings.jobs().dir();
+        context.spawn(JobsFolderHost.create(dir, book), JobsFolderHost.NAME, DispatcherSelector.blocking());
+        context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
+        context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
+        return book::of;
+    }
+
+    /** Tells all boards how busy and how full this machine is. From now on the log names the node, too. */
+    static Behavior<NodeReader.Command> reader(
+            Config config, NodeSettings settings, Clock clock, ActorRef<BoardPost.Command> post) {
+        System.setProperty("steel.log.node", settings.name());
+        return NodeReader.create(
+                settings.name(),
+                settings.dir(),
+                config.getInt("steel.cluster.control-nodes"),
+                ProductVersion.read(),
+                clock,
+                figures -> post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(figures))));
+    }
+
+    private WorkerSettings workers(int incarnation) {
+        return NodeWorkers.settings(
+                config, settings, feed.driver().driverFolder(), options.slots(), options.threads(), incarnation);
+    }
+
+    private void countWorkers(ActorContext<Void> context, ActorRef<JobScheduler.Command> scheduler) {
+        ActorRef<Receptionist.Listing> listings = context.spawn(
+                Behaviors.<Receptionist.Listing>receiveMessage(listing -> {
+                    scheduler.tell(new JobScheduler.WorkersCounted(
+                            listing.getServiceInstances(SlotProtocol.KEY).size()));
+                    return Behaviors.same();
+                }),
+                "worker-count");
+        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
+    }
+}

@@ -1,0 +1,51 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.node.process.WorkerSettings;
+
+/** How a node starts its workers: what they must know of it. */
+final class NodeWorkers {
+    /** Settings of a node that its workers need for their link with it. */
+    private static final List<String> LINK = List.of(
+            "steel.node.host",
+            NodeSettings.BIND,
+            "steel.cluster.tls.key-store",
+            "steel.cluster.tls.trust-store",
+            "steel.cluster.tls.password-file");
+
+    /** All of it: both ends of a stream must agree. */
+    private static final String AERON = "steel.aeron";
+
+    private NodeWorkers() {}
+
+    static WorkerSettings settings(
+            Config config, NodeSettings node, Path driver, int slots, int threads, int incarnation) {
+        List<String> flags =
+                new ArrayList<>(List.of("-Dsteel.log.level=INFO", "-Dsteel.node.incarnation=" + incarnation));
+        LINK.forEach(key -> flags.add("-D" + key + "=" + config.getString(key)));
+        config.getConfig(AERON)
+                .entrySet()
+                .forEach(entry -> flags.add("-D" + AERON + "." + entry.getKey() + "="
+                        + entry.getValue().unwrapped()));
+        return new WorkerSettings(
+                node.name(),
+                node.dir(),
+                driver,
+                node.name(),
+                IntStream.range(0, slots)
+                        .mapToObj(slot -> NodeFeed.udpOfWorker(node, slot))
+                        .toList(),
+                node.jobs().copied(),
+                threads,
+                WorkerSettings.HEAP_MB,
+                WorkerJvm.machineMb(),
+                WorkerSettings.MAIN_CLASS,
+                flags);
+    }
+}

@@ -1,0 +1,174 @@
+package org.steelworks.ops.node.wiring;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubException;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeProblem;
+import org.steelworks.core.recipe.Setting;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.PrepareSpec;
+import org.steelworks.core.spec.RunSpec;
+
+/** Looks for the files and folders that a recipe names, without reading what is in them. Waits for disks. */
+public final class RecipeFiles {
+    private static final String SHARD = ".bin";
+    private static final String PACK = "Pack text into it first (steel pack), or correct the path";
+
+    /**
+     * A path of a recipe where nothing is.
+     *
+     * @param problem with key and line
+     * @param ofData whether it is read by data nodes, which may have it where this machine does not
+     */
+    public record Missing(RecipeProblem problem, boolean ofData) {}
+
+    private final Recipe recipe;
+    private final UnaryOperator<Path> here;
+    private final List<Missing> missing = new ArrayList<>();
+
+    private RecipeFiles(Recipe recipe, UnaryOperator<Path> here) {
+        this.recipe = recipe;
+        this.here = here;
+    }
+
+    /** What is missing on this machine, in the order of the recipe. */
+    public static List<Missing> missing(Recipe recipe) {
+        return missing(recipe, UnaryOperator.identity());
+    }
+
+    /**
+     * The same.
+     *
+     * @param here where a path of data lies on this machine
+     */
+    static List<Missing> missing(Recipe recipe, UnaryOperator<Path> here) {
+        RecipeFiles files = new RecipeFiles(recipe, here);
+        RunSpec spec = recipe.spec();
+        if (spec.model() != null) {
+            files.folder("model.init", spec.model().init());
+            files.folder("model.tokenizer", spec.model().tokenizer());
+        }
+        if (spec.data() != null) {
+            files.shards("data.train", spec.data().train());
+            files.shards("data.validation", spec.data().validation());
+        }
+        if (spec.examples() != null) {
+            files.examples("data.train", spec.examples().train());
+            files.examples("data.validation", spec.examples().validation());
+        }
+        if (spec.prepare() != null) {
+            files.cleaning(spec.prepare());
+        }
+        if (spec.evaluation() != null) {
+            files.folder("eval.model", spec.evaluation().model());
+            files.folder("eval.tokenizer", spec.evaluation().tokenizer());
+            files.folder("eval.data", spec.evaluation().data());
+        }
+        if (spec.verification() != null) {
+            files.folder("verify.run", spec.verification().run());
+            files.folder("verify.checkpoints", spec.verification().checkpoints());
+        }
+        for (int stage = 0; stage < recipe.stages().size(); stage++) {
+            files.stage(stage + 1, missing(recipe.stages().get(stage), here));
+        }
+        return List.copyOf(files.missing);
+    }
+
+    private void stage(int number, List<Missing> ofStage) {
+        for (Missing one : ofStage) {
+            RecipeProblem problem = one.problem();
+            missing.add(new Missing(
+                    new RecipeProblem(
+                            problem.code(),
+                            problem.place(),
+                            "stages." + number + "." + problem.key(),
+                            problem.what(),
+                            problem.hint()),
+                    one.ofData()));
+        }
+    }
+
+    private void folder(String key, String path) {
+        if (path != null && !Files.exists(Path.of(path))) {
+            Optional<Setting> setting = recipe.settings().stream()
+                    .filter(one -> one.key().equals(key))
+                    .findFirst();
+            // a hub model is downloaded when its run starts
+            if (setting.map(Setting::hub).isEmpty()) {
+                Optional<HubException> hub = setting.map(Setting::notOnHub);
+                String what = "there is no " + path
+                        + hub.map(e -> ", and " + e.reason()).orElse("");
+                add(
+                        key,
+                        key,
+                        what,
+                        "Correct the path" + hub.map(e -> ". " + e.hint()).orElse(""),
+                        false);
+            }
+        }
+    }
+
+    private void examples(String key, List<ExamplesSpec.Source> sources) {
+        for (int i = 0; i < sources.size(); i++) {
+            Path path = Path.of(sources.get(i).path());
+            if (!Files.exists(path)) {
+                add(key, key + "[" + i + "].path", "there is no " + path, "Correct the path", true);
+            }
+        }
+    }
+
+    private void shards(String key, List<ShardSource> sets) {
+        for (int set = 0; set < sets.size(); set++) {
+            Path path = here.apply(Path.of(sets.get(set).path()));
+            String element = key + "[" + set + "].path";
+            if (!Files.exists(path)) {
+                add(key, element, "there is no " + path, PACK, true);
+            } else if (!holdsShards(path)) {
+                add(key, element, "the folder " + path + " holds no shards", PACK, true);
+            }
+        }
+    }
+
+    /** A folder that cannot be listed counts as one with shards: whoever reads them says why it cannot. */
+    private static boolean holdsShards(Path path) {
+        if (!Files.isDirectory(path)) {
+            return true;
+        }
+        try (Stream<Path> files = Files.walk(path, 2)) {
+            return files.anyMatch(file -> file.toString().endsWith(SHARD));
+        } catch (IOException | java.io.UncheckedIOException e) {
+            return true;
+        }
+    }
+
+    private void cleaning(PrepareSpec cleaning) {
+        for (int input = 0; input < cleaning.inputs().size(); input++) {
+            Path path = Path.of(cleaning.inputs().get(input));
+            if (!Files.exists(path)) {
+                add("prepare.in", "prepare.in[" + input + "]", "there is no " + path, "Correct the path", true);
+            }
+        }
+        if (!PrepareSpec.BUILT_IN.contains(cleaning.operators())) {
+            folder("prepare.recipe", cleaning.operators());
+        }
+    }
+
+    private void add(String key, String element, String what, String hint, boolean ofData) {
+        String place = recipe.settings().stream()
+                .filter(setting -> setting.key().equals(key))
+                .map(Setting::origin)
+                .map(origin -> origin.detail().isEmpty() ? origin.toString() : origin.detail())
+                .findFirst()
+                .orElse("recipe");
+        missing.add(
+                new Missing(new RecipeProblem(RecipeProblem.Code.CONTRADICTION, place, element, what, hint), ofData));
+    }
+}

@@ -1,0 +1,101 @@
+package org.steelworks.ops.node.wiring;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+
+/**
+ * Has the runs of a cluster whose last control node ends save their last decided step, so that they go on from there when it
+ * is started again. Where other control nodes are left, runs go on with them and their workers.
+ */
+final class Suspension {
+    /** Jobs that do not train, and runs whose save is in trouble, are waited for this long. */
+    private static final Duration GRACE = Duration.ofSeconds(30);
+
+    private final LocalNode node;
+    private final Consumer<String> console;
+
+    /** @param console hears what is done, for people */
+    Suspension(LocalNode node, Consumer<String> console) {
+        this.node = node;
+        this.console = console;
+    }
+
+    /**
+     * Returns once all runs are saved or have given up. A save may take any time: its coordinator finds dead and hung workers, and
+     * reports a save that fails as the job's reason.
+     */
+    void run() {
+        if (!isLastControlNode()) {
+            return;
+        }
+        List<JobView> training = training();
+        if (!training.isEmpty()) {
+            console.accept("Saving the last decided step of " + described(training) + "; a second signal ends at once");
+        }
+        List<JobId> unfinished = suspend();
+        long savingNs = System.nanoTime();
+        while (!unfinished.isEmpty() && System.nanoTime() - savingNs < GRACE.toNanos()) {
+            if (stillActive(unfinished).anyMatch(job -> job.reason().isEmpty())) {
+                savingNs = System.nanoTime();
+            }
+            unfinished = suspend();
+        }
+        stillActive(unfinished)
+                .forEach(job -> console.accept(
+                        "Job " + job.id() + " was not saved, and resumes from its newest checkpoint: " + job.reason()));
+    }
+
+    private Stream<JobView> stillActive(List<JobId> unfinished) {
+        return unfinished.isEmpty() ? Stream.empty() : training().stream().filter(job -> unfinished.contains(job.id()));
+    }
+
+    private boolean isLastControlNode() {
+        Cluster cluster = Cluster.get(node.system());
+        for (Member member : cluster.state().getMembers()) {
+            boolean other = !member.uniqueAddress().equals(cluster.selfMember().uniqueAddress());
+            if (other && member.hasRole("control") && member.status().equals(MemberStatus.up())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Active training jobs. A job may have decided one step more than it has recorded. */
+    private List<JobView> training() {
+        List<JobView> jobs = new ArrayList<>();
+        JobId after = null;
+        do {
+            JobId from = after;
+            JobAnswer answer = node.ask(replyTo -> new JobScheduler.ListJobs(from, Integer.MAX_VALUE, replyTo));
+            if (!(answer instanceof JobAnswer.Listed page)) {
+                return jobs;
+            }
+            page.jobs().stream()
+                    .filter(job -> job.state().active() && job.trains())
+                    .forEach(jobs::add);
+            after = page.next() == null ? null : new JobId(page.next());
+        } while (after != null);
+        return jobs;
+    }
+
+    private static String described(List<JobView> jobs) {
+        return jobs.stream().map(job -> job.id().toString()).collect(Collectors.joining(", "));
+    }
+
+    /** Returns the jobs that have not ended after a few seconds. */
+    private List<JobId> suspend() {
+        JobAnswer answer = node.ask(JobScheduler.Suspend::new);
+        return answer instanceof JobAnswer.Suspended suspended ? suspended.unfinished() : List.of();
+    }
+}

@@ -1,0 +1,120 @@
+package org.steelworks.ops.node.wiring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+
+/**
+ * One job of an embedded node, submitted once for a number of steps: a node that starts again finds it in its journal and
+ * lets it go on under the recipe given now, whose workers and folders may be others. A run that is continued beyond its
+ * last step is another job in the same folder.
+ */
+public final class TrainJob {
+    private final LocalNode node;
+    private final String key;
+    private final String recipe;
+    private final String recipeName;
+    private final Path dir;
+    private final int workers;
+
+    /**
+     * @param recipe resolved text, paths absolute
+     * @param steps of the recipe
+     */
+    public TrainJob(LocalNode node, String recipe, long steps, String recipeName, Path dir, int workers) {
+        this.node = node;
+        this.key = "embedded-" + steps;
+        this.recipe = recipe;
+        this.recipeName = recipeName;
+        this.dir = dir;
+        this.workers = workers;
+    }
+
+    /**
+     * Submits the job, or takes up the one that is there, and follows it to its end.
+     *
+     * @throws IllegalArgumentException when it is refused, such as because the job that is there has another science
+     */
+    public JobView run(JobFollower.Listener listener) throws InterruptedException {
+        JobFollower follower = new JobFollower(node, dir, listener);
+        JobView job = submitted();
+        if (job.state() == JobState.STOPPED || job.state() == JobState.FAILED) {
+            JobView again = job;
+            job = accepted(node.ask(replyTo -> new JobScheduler.Resume(again.id(), replyTo)));
+        }
+        if (workers > 0 && !job.state().ended()) {
+            JobView scaled = job;
+            accepted(node.ask(replyTo -> new JobScheduler.Scale(scaled.id(), workers, replyTo)));
+        }
+        return follower.follow(job.id());
+    }
+
+    /**
+     * The same until a signal comes: then the run saves its last decided step and waits to be taken up again.
+     *
+     * @param console hears what is done, for people
+     * @throws EndSignals.EndAsked after a signal
+     */
+    public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
+        try (EndSignals signals = EndSignals.take()) {
+            try {
+                return run(new UntilSignal(listener, signals));
+            } catch (EndSignals.EndAsked asked) {
+                node.suspend(console);
+                throw asked;
+            }
+        }
+    }
+
+    /** Passes everything on while no signal has come. */
+    private record UntilSignal(JobFollower.Listener listener, EndSignals signals) implements JobFollower.Listener {
+        @Override
+        public void earlier(JsonNode metrics) {
+            listener.earlier(metrics);
+        }
+
+        @Override
+        public void step(JsonNode metrics) {
+            listener.step(metrics);
+        }
+
+        @Override
+        public void event(JsonNode event) {
+            listener.event(event);
+        }
+
+        @Override
+        public void state(JobView job) {
+            listener.state(job);
+            if (!job.state().ended()) {
+                signals.check();
+            }
+        }
+    }
+
+    private JobView submitted() {
+        String folder = dir.toString();
+        JobAnswer there =
+                node.ask(replyTo -> new JobScheduler.Revise(key, recipe, recipeName, folder, folder, replyTo));
+        if (!(there instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.NOT_FOUND)) {
+            return accepted(there);
+        }
+        String name = dir.getFileName().toString();
+        return accepted(node.ask(
+                replyTo -> new JobScheduler.Submit(key, recipe, recipeName, folder, folder, name, 0, null, replyTo)));
+    }
+
+    private static JobView accepted(JobAnswer answer) {
+        if (answer instanceof JobAnswer.Accepted accepted) {
+            return accepted.job();
+        }
+        if (answer instanceof JobAnswer.Refused refused) {
+            throw new IllegalArgumentException(refused.reason() + ". " + refused.hint());
+        }
+        throw new IllegalStateException("the job scheduler answered " + answer);
+    }
+}

@@ -1,0 +1,168 @@
+package org.steelworks.ops.node.wiring;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.aeron.AeronSettings;
+import org.steelworks.core.aeron.DataPlaneLost;
+import org.steelworks.core.node.WorkerLink;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.gpu.state.SnapshotSink;
+import org.steelworks.gpu.state.StateSource;
+import org.steelworks.gpu.worker.WorkerEngine;
+import org.steelworks.gpu.worker.WorkerParts;
+import org.steelworks.ops.jobs.finetune.AnswerJudge;
+import org.steelworks.ops.jobs.replay.RunStateSource;
+import org.steelworks.ops.node.process.ProcessLimits;
+import org.steelworks.ops.node.process.WorkerProcess;
+import sun.misc.Signal;
+import sun.misc.SignalHandler;
+
+/**
+ * A worker process: a plain actor system that talks to the actor that owns it, and the engine. It ends within a second
+ * when its standard input ends, because then its node is gone.
+ */
+public final class WorkerMain {
+    private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
+    private static final int FAILED = 70;
+    private static final Duration COUNT_EVERY = Duration.ofSeconds(5);
+    private static final int TERMINATED = 128 + 15;
+
+    private WorkerMain() {}
+
+    /** Started by a node's worker actor; see {@link WorkerOptions}. */
+    public static void main(String[] arguments) {
+        String refusal = ProcessLimits.refusal();
+        if (!refusal.isEmpty()) {
+            System.err.println(refusal);
+            System.exit(FAILED);
+        }
+        leaveSignalsToTheNode();
+        WorkerOptions options = WorkerOptions.parse(arguments);
+        watchNode();
+        Config config = config();
+        ActorSystem<WorkerProtocol.ToWorker> system = ActorSystem.create(
+                Behaviors.setup(context -> control(options, config, context.getSelf(), context.getSystem())),
+                "steel-worker",
+                config);
+        LOG.info(
+                "worker {} runs as process {}",
+                options.settings().worker(),
+                ProcessHandle.current().pid());
+        // a node that wants the end closes standard input, so this end is none that was asked for
+        var unused = system.getWhenTerminated().thenRun(() -> System.exit(FAILED));
+    }
+
+    /**
+     * Ctrl-C and a service manager's end reach every process of a node at once. The node then has this worker save its
+     * state, and ends it by its standard input. A second SIGTERM, or SIGKILL, ends it alone.
+     */
+    private static void leaveSignalsToTheNode() {
+        Signal.handle(new Signal("INT"), SignalHandler.SIG_IGN);
+        Signal.handle(new Signal("HUP"), SignalHandler.SIG_IGN);
+        AtomicBoolean told = new AtomicBoolean();
+        Signal.handle(new Signal("TERM"), signal -> {
+            if (told.getAndSet(true)) {
+                Runtime.getRuntime().halt(TERMINATED);
+            }
+            LOG.info("this worker ends with its node; SIGTERM again ends it alone");
+        });
+    }
+
+    private static org.apache.pekko.actor.typed.Behavior<WorkerProtocol.ToWorker> control(
+            WorkerOptions options, Config config, ActorRef<WorkerProtocol.ToWorker> self, ActorSystem<?> system) {
+        AtomicReference<ActorRef<WorkerProtocol.FromWorker>> node =
+                new AtomicReference<>(ActorRefResolver.get(system).resolveActorRef(options.nodeActor()));
+        Consumer<Throwable> fatal = WorkerMain::fail;
+        WorkerEngine engine = new WorkerEngine(
+                options.settings(),
+                AeronSettings.from(config),
+                options.aeron(),
+                new Parts(),
+                said -> node.get().tell(said),
+                fatal);
+        WorkerProtocol.Up up =
+                new WorkerProtocol.Up(self, ProcessHandle.current().pid());
+        node.get().tell(up);
+        system.scheduler().scheduleWithFixedDelay(COUNT_EVERY, COUNT_EVERY, engine::count, system.executionContext());
+        return Behaviors.receive(WorkerProtocol.ToWorker.class)
+                .onMessage(WorkerProtocol.Reattach.class, reattach -> {
+                    node.set(reattach.node());
+                    reattach.node().tell(up);
+                    return Behaviors.same();
+                })
+                .onAnyMessage(message -> {
+                    engine.hear(message);
+                    return Behaviors.same();
+                })
+                .build();
+    }
+
+    private static Config config() {
+        Config own = ConfigFactory.load();
+        Map<String, Object> values = new HashMap<>(WorkerLink.settings(own));
+        values.put("pekko.actor.provider", "remote");
+        values.put("pekko.remote.artery.propagate-harmless-quarantine-events", "off");
+        values.put("pekko.scheduler.tick-duration", "50 ms");
+        values.put("pekko.loglevel", "WARNING");
+        values.put("pekko.stdout-loglevel", "OFF");
+        values.put("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
+        values.put("pekko.jvm-exit-on-fatal-error", "on");
+        return ConfigFactory.parseMap(values).withFallback(own);
+    }
+
+    /** Whatever leaves the engine in doubt ends the process at once; the node starts it again. */
+    private static void fail(Throwable cause) {
+        LOG.error("this worker ends", cause);
+        Runtime.getRuntime().halt(cause instanceof DataPlaneLost ? WorkerProcess.NODE_LOST : FAILED);
+    }
+
+    private static void watchNode() {
+        Thread watch = new Thread(
+                () -> {
+                    try {
+                        while (System.in.read() >= 0) {
+                            Thread.onSpinWait();
+                        }
+                    } catch (IOException e) {
+                        LOG.warn("standard input failed, which is taken for the node's end", e);
+                    }
+                    Runtime.getRuntime().halt(0);
+                },
+                "steel-node-watch");
+        watch.setDaemon(true);
+        watch.start();
+    }
+
+    /** What the checkpoint module makes for a worker. */
+    private static final class Parts implements WorkerParts {
+        @Override
+        public StateSource source(RunSetup setup) {
+            return new RunStateSource(setup);
+        }
+
+        @Override
+        public RewardFunction judge(RunSetup setup) {
+            return AnswerJudge.of(setup);
+        }
+
+        @Override
+        public SnapshotSink sink(RunSetup setup, String member) {
+            return new CheckpointSink(setup, member);
+        }
+    }
+}

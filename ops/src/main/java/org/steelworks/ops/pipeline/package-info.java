@@ -1,2 +1,0 @@
-/** Jobs and runs of kind {@code pipeline}: recipes that run one after another, each from the model of the one before. */
-package org.steelworks.ops.pipeline;

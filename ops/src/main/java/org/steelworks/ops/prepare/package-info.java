@@ -1,2 +1,0 @@
-/** Cleaning and conversion in the process of a command. */
-package org.steelworks.ops.prepare;

@@ -1,0 +1,131 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.http.javadsl.model.ContentType;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.MediaTypes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.BoundedSourceQueue;
+import org.apache.pekko.stream.Materializer;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.ops.node.http.Answers;
+
+/** Has a model write, and sends what it writes: at once, or while it is written. */
+final class CompletionHandler {
+    private static final ContentType EVENTS = MediaTypes.TEXT_EVENT_STREAM.toContentType();
+    private static final ByteString STILL_HERE = ByteString.fromString(": still here\n\n");
+    private static final Duration HEARTBEAT = Duration.ofSeconds(15);
+    /** Events of a choice besides one per token: its opening, its end, what was held back, and those for all. */
+    private static final int MORE_EVENTS = 8;
+
+    private static final int MOST_EVENTS = 1 << 24;
+
+    /**
+     * What is to be written.
+     *
+     * @param stops tokens that end a text
+     */
+    record Job(GenerationRequest order, Set<Integer> stops, AnswerFormat format) {}
+
+    private final Materializer materializer;
+    private final ServeMetrics metrics;
+    private final OpenAnswers open;
+
+    /** @param open counts answers in work */
+    CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAnswers open) {
+        this.materializer = materializer;
+        this.metrics = metrics;
+        this.open = open;
+    }
+
+    /** Writes one answer and gives the model back. */
+    CompletionStage<HttpResponse> write(ModelRegistry.Lease lease, Client client, Function<ServedModel, Job> wanted) {
+        open.begin();
+        AtomicBoolean over = new AtomicBoolean();
+        Runnable ended = () -> {
+            if (over.compareAndSet(false, true)) {
+                lease.close();
+                open.end();
+            }
+        };
+        try {
+            Job job = wanted.apply(lease.model());
+            Answer answer = new Answer(lease.model(), job.order, job.stops, client::gone);
+            return job.order.wishes().stream() ? streamed(job, answer, client, ended) : whole(job, answer, ended);
+        } catch (RuntimeException e) {
+            ended.run();
+            throw e;
+        }
+    }
+
+    private CompletionStage<HttpResponse> whole(Job job, Answer answer, Runnable ended) {
+        WholeAnswer texts = new WholeAnswer(job.order.answers());
+        Timing timing = new Timing(texts);
+        answer.begin(timing);
+        return texts.done()
+                .whenComplete((done, failure) -> {
+                    answer.end();
+                    timing.tell(metrics, job.order.promptTokens(), answer.tokens());
+                    ended.run();
+                })
+                .thenApply(all -> {
+                    ObjectNode body = job.format.whole(all);
+                    answer.usage(body);
+                    return Answers.json(200, body);
+                });
+    }
+
+    private CompletionStage<HttpResponse> streamed(Job job, Answer answer, Client client, Runnable ended) {
+        long events = job.order.mostTokens().stream()
+                        .mapToLong(most -> most + MORE_EVENTS)
+                        .sum()
+                * job.order.wishes().choices();
+        Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =
+                Source.<ByteString>queue((int) Math.min(events, MOST_EVENTS)).preMaterialize(materializer);
+        StreamedAnswer stream = new StreamedAnswer(
+                job.order.answers(),
+                job.format,
+                queue.first(),
+                job.order.wishes().usage() ? answer::usage : null,
+                () -> {
+                    // whoever has gone before the first event never ends the stream below
+                    if (client.gone()) {
+                        ended.run();
+                    }
+                });
+        Timing timing = new Timing(stream);
+        try {
+            answer.begin(timing);
+        } catch (RuntimeException e) {
+            queue.first().complete();
+            queue.second().runWith(Sink.cancelled(), materializer);
+            throw e;
+        }
+        Source<ByteString, NotUsed> bytes = queue.second()
+                .keepAlive(HEARTBEAT, () -> STILL_HERE)
+                .watchTermination((nothing, done) -> {
+                    done.whenComplete((finished, failure) -> {
+                        // also when the reader has gone: then nobody needs the rest
+                        answer.end();
+                        timing.tell(metrics, job.order.promptTokens(), answer.tokens());
+                        ended.run();
+                    });
+                    return nothing;
+                });
+        return CompletableFuture.completedFuture(HttpResponse.create()
+                .withEntity(HttpEntities.createChunked(EVENTS, bytes))
+                .addHeader(RawHeader.create("Cache-Control", "no-store"))
+                .addHeader(RawHeader.create("X-Accel-Buffering", "no")));
+    }
+}

@@ -1,0 +1,29 @@
+package org.steelworks.ops.serve;
+
+import java.util.List;
+
+/**
+ * What a request asks for, with prompts as tokens.
+ *
+ * @param wishes how to write
+ * @param alternatives how many other tokens are told with each one; negative: no probabilities
+ * @param echo whether the prompt comes first in the answer
+ * @param mostTokens of each answer, by prompt
+ * @param chat whether an answer is a message of its own, and not the continuation of its prompt
+ */
+record GenerationRequest(
+        List<int[]> prompts,
+        SamplingParams wishes,
+        int alternatives,
+        boolean echo,
+        List<Integer> mostTokens,
+        boolean chat) {
+    /** Answers in all; those to one prompt stand side by side. */
+    int answers() {
+        return prompts.size() * wishes.choices();
+    }
+
+    int promptTokens() {
+        return prompts.stream().mapToInt(prompt -> prompt.length).sum();
+    }
+}

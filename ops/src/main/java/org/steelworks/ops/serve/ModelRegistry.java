@@ -1,0 +1,266 @@
+package org.steelworks.ops.serve;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.SharedGenerator;
+
+/**
+ * The models that a server has by name. Each is loaded when first asked for; where the memory for all is used up, the one that
+ * nobody has used for longest makes room. Safe for any thread.
+ */
+final class ModelRegistry implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ModelRegistry.class);
+
+    /**
+     * A model's place.
+     *
+     * @param tokenizer null for the one that lies with the model
+     */
+    record Place(String name, Path path, Path tokenizer) {}
+
+    /**
+     * How models are used.
+     *
+     * @param memory bytes for all weights and texts
+     * @param slots texts that a model computes at once
+     * @param waiting requests that may wait for each
+     */
+    record Settings(ModelDevice device, long memory, int slots, int waiting) {}
+
+    private static final class Shelf {
+        private final Place place;
+        private CompletableFuture<ServedModel> model;
+        private ServedModel loaded;
+        private long bytes;
+        private int users;
+        private long lastUse;
+        /** The newest checkpoint when it was loaded; the loader's alone. */
+        private long step;
+
+        private Shelf(Place place) {
+            this.place = place;
+        }
+    }
+
+    /** A model that stays loaded until this is closed. */
+    final class Lease implements AutoCloseable {
+        private final Shelf shelf;
+        private final ServedModel model;
+        private boolean closed;
+
+        private Lease(Shelf shelf, ServedModel model) {
+            this.shelf = shelf;
+            this.model = model;
+        }
+
+        String name() {
+            return shelf.place.name;
+        }
+
+        ServedModel model() {
+            return model;
+        }
+
+        @Override
+        public void close() {
+            synchronized (ModelRegistry.this) {
+                if (!closed) {
+                    closed = true;
+                    shelf.users--;
+                }
+            }
+        }
+    }
+
+    private final Map<String, Shelf> shelves = new LinkedHashMap<>();
+    private final Settings settings;
+    private final ExecutorService loader =
+            Executors.newSingleThreadExecutor(task -> new Thread(task, "steel-model-loader"));
+    private long uses;
+
+    /** @param places with names of their own, the first is the one meant where nobody says which */
+    ModelRegistry(List<Place> places, Settings settings) {
+        places.forEach(place -> shelves.put(place.name, new Shelf(place)));
+        this.settings = settings;
+    }
+
+    /** All names, the first one first. */
+    synchronized List<String> names() {
+        return List.copyOf(shelves.keySet());
+    }
+
+    /** A model if it is loaded, without keeping it so. */
+    synchronized Optional<ServedModel> loaded(String name) {
+        return Optional.ofNullable(shelves.get(name)).map(shelf -> shelf.loaded);
+    }
+
+    /**
+     * A model to work with, loaded if need be.
+     *
+     * @param name null for the first
+     */
+    CompletionStage<Lease> lease(String name) {
+        Shelf shelf;
+        CompletableFuture<ServedModel> model;
+        synchronized (this) {
+            shelf = name == null ? shelves.values().iterator().next() : shelves.get(name);
+            if (shelf == null) {
+                throw ApiError.noSuchModel("there is no model '" + name + "' here, only "
+                        + String.join(", ", shelves.keySet()) + " (GET /v1/models)");
+            }
+            shelf.users++;
+            uses++;
+            shelf.lastUse = uses;
+            if (shelf.model == null) {
+                shelf.model = CompletableFuture.supplyAsync(() -> load(shelf), loader);
+            } else if (shelf.users == 1 && shelf.loaded != null) {
+                shelf.model = CompletableFuture.supplyAsync(() -> newest(shelf), loader);
+            }
+            model = shelf.model;
+        }
+        return model.handle((loaded, failure) -> {
+            Lease lease = new Lease(shelf, loaded);
+            if (failure == null) {
+                return lease;
+            }
+            lease.close();
+            throw failure instanceof CompletionException wrapped ? wrapped : new CompletionException(failure);
+        });
+    }
+
+    /** The model of a run that still trains is loaded anew once it has a newer checkpoint and nobody uses the old one. */
+    private ServedModel newest(Shelf shelf) {
+        ServedModel old = shelf.loaded;
+        if (old == null) {
+            return load(shelf);
+        }
+        long step = newestStep(shelf.place);
+        if (step <= shelf.step) {
+            return old;
+        }
+        LOG.info("model {} goes on from step {} to {}", shelf.place.name, shelf.step, step);
+        old.close();
+        synchronized (this) {
+            shelf.loaded = null;
+            shelf.bytes = 0;
+        }
+        return load(shelf);
+    }
+
+    private static long newestStep(Place place) {
+        try {
+            return CheckpointLocation.newestStep(place.path).orElse(-1);
+        } catch (IOException e) {
+            LOG.warn("the checkpoints of {} cannot be listed: {}", place.path, e.toString());
+            return -1;
+        }
+    }
+
+    private ServedModel load(Shelf shelf) {
+        Place place = shelf.place;
+        try {
+            shelf.step = newestStep(place);
+            long[] need = new long[1];
+            ServedModel model = ServedModel.load(place.path, place.tokenizer, settings.device, this::limits, spec -> {
+                need[0] = LanguageModel.weightBytes(spec) + textBytes(limits(spec));
+                makeRoom(place.name, need[0]);
+            });
+            synchronized (this) {
+                shelf.loaded = model;
+                shelf.bytes = need[0];
+            }
+            if (model.isShortened()) {
+                LOG.warn(
+                        "model {} is served with a context of {} tokens; a longer one needs more --memory",
+                        place.name,
+                        model.longest());
+            }
+            return model;
+        } catch (IOException | RuntimeException | LinkageError e) {
+            synchronized (this) {
+                shelf.model = null;
+            }
+            if (e instanceof ApiError known) {
+                throw known;
+            }
+            LOG.warn("model {} at {} cannot be loaded: {}", place.name, place.path, e.toString());
+            throw ApiError.failed("the model " + place.name + " cannot be loaded: " + e.getMessage());
+        }
+    }
+
+    private static long textBytes(SharedGenerator.Limits limits) {
+        return limits.memory() + limits.remembered();
+    }
+
+    private SharedGenerator.Limits limits(ModelSpec spec) {
+        long texts = CacheRule.bytes(spec, settings.slots, settings.memory);
+        return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
+    }
+
+    private void makeRoom(String name, long bytes) {
+        for (; ; ) {
+            Shelf unused;
+            synchronized (this) {
+                long used = shelves.values().stream()
+                        .mapToLong(shelf -> shelf.bytes)
+                        .sum();
+                if (used + bytes <= settings.memory) {
+                    return;
+                }
+                unused = shelves.values().stream()
+                        .filter(shelf -> shelf.loaded != null && shelf.users == 0)
+                        .min(Comparator.comparingLong(shelf -> shelf.lastUse))
+                        .orElseThrow(() -> tooLarge(name, bytes, used));
+                unused.model = null;
+            }
+            LOG.info("model {} makes room for {}", unused.place.name, name);
+            unused.loaded.close();
+            synchronized (this) {
+                unused.loaded = null;
+                unused.bytes = 0;
+            }
+        }
+    }
+
+    private ApiError tooLarge(String name, long bytes, long used) {
+        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's "
+                + mebibytes(settings.memory);
+        return used == 0
+                ? ApiError.failed(sizes + ": start the server with more --memory, or with fewer --slots")
+                : ApiError.notYet(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");
+    }
+
+    private static long mebibytes(long bytes) {
+        return (bytes + (1 << 20) - 1) >> 20;
+    }
+
+    /** Ends all answers and frees all models. */
+    @Override
+    public void close() {
+        loader.shutdown();
+        List<ServedModel> models;
+        synchronized (this) {
+            models = shelves.values().stream()
+                    .map(shelf -> shelf.loaded)
+                    .filter(model -> model != null)
+                    .toList();
+        }
+        models.forEach(ServedModel::close);
+    }
+}

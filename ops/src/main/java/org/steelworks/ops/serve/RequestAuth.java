@@ -1,0 +1,77 @@
+package org.steelworks.ops.serve;
+
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+
+/** Lets requests in: those with the key, if there is one, and none that a foreign page makes a browser send. */
+final class RequestAuth {
+    private static final String BEARER = "bearer ";
+    private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]", "::1");
+
+    private final Optional<byte[]> key;
+    private final boolean loopback;
+
+    /**
+     * A gate.
+     *
+     * @param key that clients have to show, if any
+     * @param loopback whether the server can be reached from its own machine alone
+     */
+    RequestAuth(Optional<String> key, boolean loopback) {
+        this.key = key.map(RequestAuth::digest);
+        this.loopback = loopback;
+    }
+
+    /** A foreign page can neither ask directly nor by a name of its own that leads here. */
+    void checkOrigin(HttpRequest request) {
+        String host = header(request, "Host").orElse("");
+        String name = host.replaceFirst(":[0-9]+$", "");
+        if (loopback && !host.isEmpty() && !LOOPBACK.contains(name)) {
+            throw ApiError.forbidden("this server is for its own machine: ask http://localhost, not " + name);
+        }
+        Optional<String> origin = header(request, "Origin");
+        if (origin.isPresent() && !host.equals(authority(origin.get()))) {
+            throw ApiError.forbidden("pages of " + origin.get() + " may not ask this server");
+        }
+    }
+
+    private static String authority(String origin) {
+        try {
+            return String.valueOf(URI.create(origin).getRawAuthority());
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+
+    void checkKey(HttpRequest request) {
+        if (key.isEmpty()) {
+            return;
+        }
+        String given = header(request, "Authorization").orElse("");
+        if (given.length() <= BEARER.length() || !given.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+            throw ApiError.wrongKey("this server needs its key: send Authorization: Bearer KEY");
+        }
+        if (!MessageDigest.isEqual(digest(given.substring(BEARER.length()).strip()), key.get())) {
+            throw ApiError.wrongKey("the key is not this server's");
+        }
+    }
+
+    private static Optional<String> header(HttpRequest request, String name) {
+        return request.getHeader(name).map(HttpHeader::value);
+    }
+
+    /** Digests are compared in the same time wherever they differ, and have one length. */
+    private static byte[] digest(String text) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.steelworks.eval.inference.GenerationDefaults;
+import org.steelworks.gpu.generate.Adjustments;
+
+/**
+ * What requests of both kinds say about how to write.
+ *
+ * @param choices answers to each prompt
+ * @param mostTokens of an answer; empty: as many as the model has room for
+ * @param seed of the draws; empty: another one each time
+ * @param stops texts that end an answer and do not belong to it
+ * @param stream whether it is sent while it is written
+ * @param usage whether a stream ends with the number of tokens
+ */
+record SamplingParams(
+        int choices,
+        OptionalLong mostTokens,
+        GenerationDefaults.Wish sampling,
+        Adjustments adjustments,
+        OptionalLong seed,
+        List<String> stops,
+        boolean stream,
+        boolean usage) {
+    private static final int MOST_CHOICES = 128;
+    private static final int MOST_STOPS = 16;
+    private static final int LONGEST_STOP = 1000;
+    private static final double MOST_PENALTY = 2;
+    private static final double MOST_BIAS = 100;
+    private static final Set<String> NOTHING = Set.of("[]", "{}", "false", "\"none\"", "\"auto\"");
+
+    static SamplingParams of(Fields fields, int vocabulary) {
+        boolean stream = fields.flag("stream");
+        boolean usage = fields.node("stream_options")
+                .map(node -> {
+                    if (!stream) {
+                        throw ApiError.invalid("stream_options", "stream_options is only for \"stream\": true");
+                    }
+                    Fields options = Fields.inside(node, "stream_options");
+                    boolean wanted = options.flag("include_usage");
+                    options.ignore("include_obfuscation").refuseOthers();
+                    return wanted;
+                })
+                .orElse(false);
+        fields.ignore("user", "safety_identifier", "metadata", "prompt_cache_key")
+                .refuse("store", "nothing is kept", NOTHING)
+                .refuse("service_tier", "there is one", Set.of("\"auto\"", "\"default\""));
+        return new SamplingParams(
+                fields.whole("n", 1, MOST_CHOICES).orElse(1L).intValue(),
+                mostTokens(fields),
+                new GenerationDefaults.Wish(
+                        fields.number("temperature", 0, 100),
+                        fields.whole("top_k", -1, Integer.MAX_VALUE).map(k -> (int) Math.max(0, k)),
+                        fields.number("top_p", Double.MIN_VALUE, 1),
+                        fields.number("repetition_penalty", Double.MIN_VALUE, 100)),
+                new Adjustments(
+                        fields.number("frequency_penalty", -MOST_PENALTY, MOST_PENALTY)
+                                .orElse(0.0),
+                        fields.number("presence_penalty", -MOST_PENALTY, MOST_PENALTY)
+                                .orElse(0.0),
+                        bias(fields, vocabulary)),
+                optional(fields.whole("seed", Long.MIN_VALUE, Long.MAX_VALUE)),
+                stops(fields),
+                stream,
+                usage);
+    }
+
+    private static OptionalLong mostTokens(Fields fields) {
+        OptionalLong old = optional(fields.whole("max_tokens", 0, Integer.MAX_VALUE));
+        OptionalLong given = optional(fields.whole("max_completion_tokens", 0, Integer.MAX_VALUE));
+        if (old.isPresent() && given.isPresent() && old.getAsLong() != given.getAsLong()) {
+            throw ApiError.invalid(
+                    "max_tokens",
+                    "max_tokens " + old.getAsLong() + " and max_completion_tokens " + given.getAsLong()
+                            + " say different things: give one of them");
+        }
+        return given.isPresent() ? given : old;
+    }
+
+    private static OptionalLong optional(Optional<Long> value) {
+        return value.map(OptionalLong::of).orElseGet(OptionalLong::empty);
+    }
+
+    private static Map<Integer, Double> bias(Fields fields, int vocabulary) {
+        Map<Integer, Double> bias = new HashMap<>();
+        fields.node("logit_bias").ifPresent(node -> {
+            Fields inside = Fields.inside(node, "logit_bias");
+            for (Iterator<String> ids = node.fieldNames(); ids.hasNext(); ) {
+                String id = ids.next();
+                int token = id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : vocabulary;
+                if (token >= vocabulary) {
+                    throw ApiError.invalid(
+                            "logit_bias",
+                            "logit_bias names token '" + id + "': give ids from 0 to " + (vocabulary - 1));
+                }
+                inside.number(id, -MOST_BIAS, MOST_BIAS).ifPresent(value -> bias.put(token, value));
+            }
+        });
+        return bias;
+    }
+
+    private static List<String> stops(Fields fields) {
+        List<String> stops = new ArrayList<>();
+        fields.node("stop").ifPresent(node -> {
+            if (node.isArray()) {
+                node.forEach(one -> stops.add(stop(one)));
+            } else {
+                stops.add(stop(node));
+            }
+        });
+        if (stops.size() > MOST_STOPS) {
+            throw ApiError.invalid("stop", "stop has " + stops.size() + " texts: give at most " + MOST_STOPS);
+        }
+        return stops;
+    }
+
+    private static String stop(JsonNode node) {
+        if (!node.isTextual() || node.textValue().isEmpty() || node.textValue().length() > LONGEST_STOP) {
+            throw ApiError.invalid(
+                    "stop",
+                    "stop must be a text of 1 to " + LONGEST_STOP + " characters or a list of them, not "
+                            + Fields.kind(node));
+        }
+        return node.textValue();
+    }
+}

@@ -1,2 +1,0 @@
-/** Makes tokenizers from text, and tells how well one fits a text. */
-package org.steelworks.ops.tokenizer;

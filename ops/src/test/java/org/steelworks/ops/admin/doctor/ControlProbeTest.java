@@ -1,0 +1,151 @@
+package org.steelworks.ops.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.admin.join.JoinKeys;
+
+/** Against servers on loopback. */
+@Timeout(60)
+@Faults(63)
+class ControlProbeTest {
+    private static final String LOOPBACK = "127.0.0.1";
+
+    @TempDir
+    Path dir;
+
+    private Authority authority;
+
+    @BeforeEach
+    void make() throws IOException {
+        authority = Authority.create(dir.resolve("authority"));
+    }
+
+    private static JoinKeys keys(Authority authority, String host) throws IOException {
+        return JoinKeys.of(bundle(authority, host));
+    }
+
+    private static JoinBundle bundle(Authority authority, String host) throws IOException {
+        return JoinBundle.issue(authority, "a", host, 7701, 7710, List.of("gpu"), List.of("b:7701"), null);
+    }
+
+    private static ControlProbe probe(SSLContext context) {
+        return new ControlProbe(context, Duration.ofSeconds(2), Duration.ofMillis(500));
+    }
+
+    private ControlTry reach(ServerSocket server) throws IOException {
+        return probe(keys(authority, LOOPBACK).context()).reach(LOOPBACK, server.getLocalPort());
+    }
+
+    /** One that asks for certificates as nodes do, and waits for the other to speak. */
+    private static ServerSocket node(JoinKeys keys) throws IOException {
+        SSLServerSocket server = (SSLServerSocket)
+                keys.context().getServerSocketFactory().createServerSocket(0, 5, InetAddress.getByName(LOOPBACK));
+        server.setNeedClientAuth(true);
+        serve(server);
+        return server;
+    }
+
+    private static void serve(ServerSocket server) {
+        Thread thread = new Thread(() -> {
+            try (Socket socket = server.accept()) {
+                while (socket.getInputStream().read() >= 0) {
+                    // until the other end has seen enough
+                }
+            } catch (IOException e) {
+                // the other end, or the test, is through
+                return;
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Test
+    void shouldBeLetInByItsCluster() throws IOException {
+        try (ServerSocket server = node(keys(authority, LOOPBACK))) {
+            ControlTry tried = reach(server);
+
+            assertThat(tried).isEqualTo(new ControlTry(LOOPBACK, LOOPBACK, server.getLocalPort(), Reach.LET_IN, ""));
+        }
+    }
+
+    @Test
+    void shouldTellAnotherClusterFromAnotherMachineOfItsOwn() throws IOException {
+        Authority other = Authority.create(dir.resolve("other"));
+        try (ServerSocket server = node(keys(other, LOOPBACK))) {
+            assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_AUTHORITY);
+        }
+        try (ServerSocket server = node(keys(authority, "192.0.2.7"))) {
+            assertThat(reach(server).reach()).isEqualTo(Reach.OTHER_HOST);
+        }
+    }
+
+    @Test
+    void shouldHearThatItsCertificateIsRefused() throws IOException, GeneralSecurityException {
+        JoinBundle own = bundle(authority, LOOPBACK);
+        JoinBundle strange = bundle(Authority.create(dir.resolve("other")), LOOPBACK);
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        keys.load(
+                new ByteArrayInputStream(strange.keyStore()), strange.password().toCharArray());
+        KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
+        factory.init(keys, strange.password().toCharArray());
+        KeyStore trust = KeyStore.getInstance("PKCS12");
+        trust.load(new ByteArrayInputStream(own.trustStore()), own.password().toCharArray());
+        TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
+        trusted.init(trust);
+        SSLContext stranger = SSLContext.getInstance("TLSv1.3");
+        stranger.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
+
+        JoinKeys nodeKeys = JoinKeys.of(own);
+        // the node closes before or after the last of the handshake was sent
+        for (int attempt = 0; attempt < 40; attempt++) {
+            try (ServerSocket server = node(nodeKeys)) {
+                ControlTry tried = probe(stranger).reach(LOOPBACK, server.getLocalPort());
+                assertThat(tried.reach()).as(tried.detail()).isEqualTo(Reach.NOT_LET_IN);
+            }
+        }
+    }
+
+    @Test
+    void shouldNotWaitForeverForWhatSpeaksNoTls() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK))) {
+            serve(silent);
+
+            assertThat(reach(silent).reach()).isEqualTo(Reach.NO_TLS);
+        }
+    }
+
+    @Test
+    void shouldFindAClosedPort() throws IOException {
+        ServerSocket closed = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK));
+        closed.close();
+        int port = closed.getLocalPort();
+
+        assertThat(probe(keys(authority, LOOPBACK).context())
+                        .reach(LOOPBACK, port)
+                        .reach())
+                .isEqualTo(Reach.NOTHING_LISTENS);
+    }
+}

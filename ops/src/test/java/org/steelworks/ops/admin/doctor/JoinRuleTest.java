@@ -1,0 +1,183 @@
+package org.steelworks.ops.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.steelworks.ops.admin.doctor.ControlTry.Reach;
+import org.steelworks.ops.admin.doctor.Finding.State;
+import org.steelworks.ops.admin.join.HostPlace;
+import org.steelworks.ops.admin.join.LoopbackRule;
+
+class JoinRuleTest {
+    private static final Instant ISSUED = Instant.parse("2026-03-01T12:00:00Z");
+    private static final HostPlace HERE = new HostPlace(true, true, false, List.of("10.0.0.2"));
+    private static final List<JoinFacts.Port> FREE = List.of(
+            new JoinFacts.Port(false, 7701, ""),
+            new JoinFacts.Port(true, 7710, ""),
+            new JoinFacts.Port(true, 7711, ""));
+
+    private Instant now = ISSUED.plusSeconds(600);
+    private HostPlace place = HERE;
+    private Optional<LoopbackRule.Problem> loopback = Optional.empty();
+    private List<JoinFacts.Port> ports = FREE;
+    private List<ControlTry> controls = List.of(tried(Reach.LET_IN, ""));
+    private int mtu = 1500;
+    private long sharedFree = 64L << 20;
+    private int socketBuffer = 2 << 20;
+
+    private static ControlTry tried(Reach reach, String detail) {
+        return new ControlTry("10.0.0.2", "10.0.0.1", 7701, reach, detail);
+    }
+
+    private List<Finding> findings() {
+        return JoinRule.findings(
+                "gpu-2",
+                "10.0.0.2",
+                new JoinFacts(
+                        now,
+                        ISSUED.minus(Duration.ofDays(1)),
+                        ISSUED,
+                        ISSUED.plus(Duration.ofDays(3650)),
+                        place,
+                        "",
+                        loopback,
+                        ports,
+                        controls,
+                        mtu,
+                        new JoinFacts.Needs(1408, Path.of("/dev/shm"), 40L << 20, 2 << 20),
+                        sharedFree,
+                        socketBuffer));
+    }
+
+    /** The only one that is not well. */
+    private Finding fault() {
+        List<Finding> faults =
+                findings().stream().filter(each -> each.state() != State.OK).toList();
+        assertThat(faults).hasSize(1);
+        assertThat(faults.get(0).advice()).isNotEmpty();
+        return faults.get(0);
+    }
+
+    @Test
+    void shouldShowWhatPasses() {
+        assertThat(findings())
+                .allMatch(each -> each.state() == State.OK && each.advice().isEmpty())
+                .extracting(Finding::item)
+                .containsExactly(
+                        "address",
+                        "certificate",
+                        "clock",
+                        "TCP ports",
+                        "UDP ports",
+                        "control node",
+                        "TLS",
+                        "protocol",
+                        "MTU",
+                        "stream memory",
+                        "UDP buffers");
+        assertThat(findings()).extracting(Finding::found).contains("7701 free", "7710 to 7711 free");
+    }
+
+    @Test
+    void shouldNameTheAddressThatTheFileIsFor() {
+        place = new HostPlace(true, false, false, List.of("10.0.0.3", "10.1.0.3"));
+        assertThat(fault().found())
+                .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
+
+        place = new HostPlace(false, false, false, List.of());
+        assertThat(fault().found()).contains("a name that has no address here");
+    }
+
+    @Test
+    void shouldReportAHostOnLoopback() {
+        loopback = Optional.of(new LoopbackRule.Problem(true, "reason", "advice"));
+        assertThat(fault()).isEqualTo(Finding.missing("address", "reason", "advice"));
+
+        loopback = Optional.of(new LoopbackRule.Problem(false, "reason", "advice"));
+        assertThat(fault().state()).isEqualTo(State.WARNING);
+    }
+
+    @Test
+    void shouldTellAWrongClock() {
+        now = ISSUED.minusSeconds(300);
+        assertThat(fault().state()).isEqualTo(State.WARNING);
+        assertThat(fault().found())
+                .isEqualTo("it is 2026-03-01T11:55:00Z here, and the file was made at 2026-03-01T12:00:00Z: one of the"
+                        + " two clocks is wrong by 5 min or more");
+
+        now = ISSUED.plus(Duration.ofDays(3651));
+        assertThat(fault().item()).isEqualTo("certificate");
+        assertThat(fault().advice()).endsWith("steel cert node gpu-2 --host 10.0.0.2");
+
+        now = ISSUED.minus(Duration.ofDays(2));
+        assertThat(findings())
+                .filteredOn(each -> each.state() == State.MISSING)
+                .extracting(Finding::found)
+                .containsExactly(
+                        "it is valid from 2026-02-28T12:00:00Z on, and the clock here says 2026-02-27T12:00:00Z");
+    }
+
+    @Test
+    void shouldNamePortsThatAreTaken() {
+        ports = List.of(FREE.get(0), FREE.get(1), new JoinFacts.Port(true, 7711, "Address already in use"));
+
+        assertThat(fault().item()).isEqualTo("UDP ports");
+        assertThat(fault().found()).isEqualTo("7711 cannot be had: Address already in use");
+    }
+
+    @Test
+    void shouldSayFromWhereToWhereAndWhichPort() {
+        controls = List.of(tried(Reach.SILENT, "waited 5 s"));
+        assertThat(fault().found()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
+        assertThat(fault().advice()).contains("let TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
+
+        controls = List.of(tried(Reach.NOTHING_LISTENS, ""));
+        assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
+
+        controls = List.of(tried(Reach.NO_WAY, "Network is unreachable"));
+        assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1", "Network is unreachable");
+    }
+
+    @Test
+    void shouldSayWhyTheControlNodeAndThisMachineDoNotTrustOneAnother() {
+        controls = List.of(tried(Reach.OTHER_AUTHORITY, "path validation"));
+        assertThat(fault().item()).isEqualTo("TLS");
+        assertThat(fault().found()).contains("10.0.0.1:7701 belongs to another cluster");
+
+        controls = List.of(tried(Reach.OUT_OF_TIME, ""));
+        assertThat(fault().found()).contains("is not valid at 2026-03-01T12:10:00Z, the time here");
+
+        controls = List.of(tried(Reach.NOT_LET_IN, "bad_certificate"));
+        assertThat(fault().found()).contains("refuses this machine's certificate: bad_certificate");
+    }
+
+    @Test
+    void shouldNotLookForAControlNodeOnTheControlNode() {
+        controls = List.of();
+
+        assertThat(findings())
+                .extracting(Finding::item, Finding::state)
+                .contains(org.assertj.core.groups.Tuple.tuple("control node", State.OK))
+                .noneMatch(each -> each.toList().contains("TLS"));
+    }
+
+    @Test
+    void shouldMeasureTheDataPlane() {
+        mtu = 1435;
+        assertThat(fault().found()).contains("packets of 1435 bytes", "makes packets of 1436");
+        mtu = 1436;
+
+        sharedFree = 39L << 20;
+        assertThat(fault().found()).isEqualTo("/dev/shm has 39 MiB free, and the node's streams need 40 MiB");
+        sharedFree = 40L << 20;
+
+        socketBuffer = 212_992;
+        assertThat(fault().state()).isEqualTo(State.WARNING);
+        assertThat(fault().advice()).isEqualTo("sysctl -w net.core.rmem_max=2097152 net.core.wmem_max=2097152");
+    }
+}

@@ -1,0 +1,281 @@
+package org.steelworks.ops.admin.join;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.ops.admin.join.RegistryProtocol.Check;
+import org.steelworks.ops.admin.join.RegistryProtocol.Current;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrol;
+import org.steelworks.ops.admin.join.RegistryProtocol.Enrolled;
+import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
+import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
+import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
+import org.steelworks.ops.admin.join.RegistryProtocol.Survey;
+
+/** Enrolment against the registry port of a control node, over TLS and with a database. */
+@Timeout(120)
+class RegistryTest {
+    private static final String HOST = "127.0.0.1";
+    private static final List<String> GPU = List.of("gpu");
+
+    @TempDir
+    Path dir;
+
+    private Path certificates;
+    private JoinBundle control;
+    private final List<RegistryServer> servers = new ArrayList<>();
+
+    JobSettings.Database database() throws Exception {
+        return new JobSettings.Database(
+                JobSettings.Database.Kind.H2,
+                "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false",
+                "",
+                "",
+                1);
+    }
+
+    /** The control port whose registry port is free. */
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+            return socket.getLocalPort() - 100;
+        }
+    }
+
+    private static JoinBundle cluster(Path folder, int port) throws IOException {
+        List<String> address = List.of(HOST + ":" + port);
+        JoinBundle bundle =
+                JoinBundle.issue(Authority.create(folder), "node-1", HOST, port, 0, List.of("control"), address, null);
+        bundle.write(folder.resolve("node-1.join"));
+        Files.write(folder.resolve("control"), address);
+        return bundle;
+    }
+
+    private Registrar serve(int port) throws Exception {
+        JoinKeys keys = JoinKeys.of(control);
+        Registrar registrar = new Registrar(control, keys.root(), new RegistryDatabase(database()), Map::of);
+        registrar.fetchOwn(0);
+        servers.add(new RegistryServer(new InetSocketAddress(HOST, port + 100), keys.context(), registrar));
+        return registrar;
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        certificates = dir.resolve("certs");
+        control = cluster(certificates, freePort());
+        serve(control.port());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (RegistryServer server : servers) {
+            server.close();
+        }
+    }
+
+    private Invitation invite(int uses) throws IOException {
+        return Invitation.issue(certificates, uses, Duration.ofHours(1), GPU);
+    }
+
+    private JoinBundle enrol(Invitation invitation, String name, String folder, String host) throws IOException {
+        return new Enrolment(invitation, new Applicant(name, host, 0, 0, dir.resolve(folder), "")).complete();
+    }
+
+    private JoinBundle enrol(Invitation invitation, String name) throws IOException {
+        return enrol(invitation, name, name, null);
+    }
+
+    private void assertRefused(Invitation invitation, String name, String host, String cause) {
+        assertThatThrownBy(() -> enrol(invitation, name, "refused", host)).hasMessageContaining(cause);
+        assertThat(dir.resolve("refused")).doesNotExist();
+    }
+
+    private static Invitation at(Invitation invitation, int port) {
+        return new Invitation(
+                1, List.of(HOST + ":" + port), invitation.authority(), invitation.invitation(), invitation.signature());
+    }
+
+    @Test
+    void shouldSpendOneUsePerMachineAcrossRestarts() throws Exception {
+        Invitation invitation = invite(2);
+        JoinBundle first = enrol(invitation, "a");
+        assertThat(first.host()).isEqualTo(HOST);
+        assertThat(first.roles()).containsExactly("gpu");
+        assertThat(first.enrolmentKey()).isNull();
+        assertThat(first.dataKey()).isEqualTo(Files.readString(certificates.resolve("data.key")));
+
+        stop();
+        assertThat(enrol(invitation, "a").keyStore())
+                .as("needs no control node")
+                .isEqualTo(first.keyStore());
+        assertRefused(invitation, "b", null, "Connection refused");
+        serve(control.port());
+
+        assertThat(enrol(invitation, "a", "a", "127.0.0.5").host()).isEqualTo("127.0.0.5");
+        enrol(invitation, "b");
+        assertRefused(invitation, "c", null, "is used up (--uses 2)");
+    }
+
+    @Test
+    void shouldSpendNoSecondUseAfterALostAnswer() throws Exception {
+        Invitation invitation = invite(1);
+        KeyPair pair = Certificates.pair();
+        byte[] key = pair.getPublic().getEncoded();
+        Files.write(
+                Files.createDirectory(dir.resolve("a")).resolve("enrolment.key"),
+                JoinJson.JSON.writeValueAsBytes(
+                        Map.of("publicKey", key, "privateKey", pair.getPrivate().getEncoded())));
+        RegistryClient client = new RegistryClient(JoinKeys.anonymous(invitation.root()), invitation.control());
+        byte[] proof = Certificates.sign(pair.getPrivate(), Enrol.claim("a", HOST));
+        client.ask(new Enrol(invitation, "a", HOST, key, proof), Enrolled.class);
+
+        assertThat(JoinKeys.of(enrol(invitation, "a")).pair().getPublic()).isEqualTo(pair.getPublic());
+        assertThat(dir.resolve("a/enrolment.key")).doesNotExist();
+        byte[] foreign = Certificates.sign(Certificates.pair().getPrivate(), Enrol.claim("a", HOST));
+        assertThatThrownBy(() -> client.ask(new Enrol(invitation, "a", HOST, key, foreign), Enrolled.class))
+                .hasMessageContaining("not signed with its key");
+    }
+
+    @Test
+    void shouldCountUsesAcrossControlNodes() throws Exception {
+        int second = freePort();
+        serve(second);
+        Invitation invitation = invite(3);
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<CompletableFuture<String>> machines = IntStream.range(0, 6)
+                    .mapToObj(i -> CompletableFuture.supplyAsync(
+                            () -> {
+                                try {
+                                    enrol(i % 2 == 0 ? invitation : at(invitation, second), "m" + i);
+                                    return "enrolled";
+                                } catch (IOException e) {
+                                    assertThat(dir.resolve("m" + i)).doesNotExist();
+                                    return e.getMessage().contains("is used up") ? "used up" : e.getMessage();
+                                }
+                            },
+                            threads))
+                    .toList();
+
+            assertThat(machines.stream().map(CompletableFuture::join))
+                    .containsExactlyInAnyOrder("enrolled", "enrolled", "enrolled", "used up", "used up", "used up");
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    @Test
+    void shouldRefuseWithTheCauseAndLeaveNothing() throws Exception {
+        Invitation invitation = invite(9);
+        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
+        cluster(dir.resolve("other"), control.port());
+        Invitation foreign = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
+        enrol(invitation, "a");
+        RegistryService.revocation(
+                JoinBundle.issue(Authority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
+
+        assertRefused(expired, "b", null, "expired at");
+        assertRefused(foreign, "b", null, "belongs to another cluster");
+        for (String taken : List.of("a", "node-1", "later")) {
+            assertRefused(invitation, taken, null, "the name " + taken + " belongs to another machine");
+        }
+        assertRefused(invitation, "b", "::1", "IPv6");
+        assertRefused(invitation, "b", "192.0.2.7", "is not this machine");
+        assertThatThrownBy(() -> enrol(foreign, "a")).hasMessageContaining("holds a node of another cluster");
+
+        new RegistryAdministration(certificates)
+                .revokeInvitation(invitation.terms().id());
+        assertRefused(invitation, "b", null, "was revoked");
+    }
+
+    @Test
+    void shouldCheckOnTheControlNodeWhatAMachineCouldSkip() throws Exception {
+        Registrar registrar = serve(freePort());
+        Invitation invitation = invite(1);
+        Invitation edited = new Invitation(
+                1,
+                invitation.control(),
+                invitation.authority(),
+                invitation.invitation().replace("gpu", "control"),
+                invitation.signature());
+        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
+        InetAddress elsewhere = InetAddress.getByName("192.0.2.7");
+
+        Map.of(
+                        "was edited", new Check(edited, "a", "a.example"),
+                        "expired at", new Check(expired, "a", "a.example"),
+                        "name must match", new Check(invitation, "steel cert", "a.example"),
+                        "host must be", new Check(invitation, "a", "*.example"),
+                        "address of a control node", new Check(invitation, "a", HOST),
+                        "needs a certificate", new Fetch(0))
+                .forEach((cause, request) -> assertThat(registrar.answer(request, Optional.empty(), elsewhere))
+                        .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.reason())
+                                .contains(cause)));
+        for (JoinBundle machine : List.of(enrol(invitation, "a"), control)) {
+            RegistryClient client = new RegistryClient(JoinKeys.of(machine).context(), control.control());
+            assertThatThrownBy(() -> client.ask(new Survey(), Progress.class))
+                    .hasMessageContaining("needs the cluster's authority");
+        }
+    }
+
+    @Test
+    void shouldKeepTheNewDataKeyFromARevokedMachineAndFreeItsName() throws Exception {
+        Invitation invitation = invite(9);
+        JoinBundle revoked = enrol(invitation, "a");
+        JoinBundle staying = enrol(invitation, "b");
+        RegistryAdministration administration = new RegistryAdministration(certificates);
+        assertThatThrownBy(() -> administration.revoke("typo", false)).hasMessageContaining("knows no machine typo");
+        assertThatThrownBy(() -> administration.revoke("node-1", true)).hasMessageContaining("is a control node");
+
+        Instant before = Instant.now().minusSeconds(1);
+        assertThat(administration.revoke("a", false).invitation())
+                .isEqualTo(invitation.terms().id());
+        administration.rotate(step -> {});
+        stop();
+        serve(control.port());
+
+        String key = Files.readString(certificates.resolve("data.key"));
+        Current current =
+                new RegistryClient(JoinKeys.of(staying).context(), control.control()).ask(new Fetch(0), Current.class);
+        assertThat(current.dataKeys()).containsExactly(key).doesNotContain(revoked.dataKey());
+        assertThat(current.revoked().times().get("a")).isAfter(before);
+        assertThat(RegistryService.revocation(revoked)).contains("the certificate of a was revoked");
+        assertThatThrownBy(() -> enrol(invitation, "a")).hasMessageContaining("a was revoked");
+
+        Path folder = dir.resolve("b");
+        staying.unpack(folder, 0);
+        RegistryService.start(staying, folder, null).close();
+        staying.unpack(folder, 0);
+        assertThat(folder.resolve("data.key"))
+                .as("after a restart with the old file")
+                .hasContent(key);
+        assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
+
+        JoinBundle again = enrol(invite(1), "a");
+        assertThat(RegistryService.revocation(again)).isEmpty();
+        assertThat(again.dataKey()).isEqualTo(key);
+        assertThat(RegistryService.revocation(revoked)).isNotEmpty();
+    }
+}

@@ -1,0 +1,100 @@
+package org.steelworks.ops.admin.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.admin.join.Authority;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.node.wiring.NodeFile;
+
+/** Support bundles and backups of the folder that {@code steel node --join} makes. */
+class JoinedFolderTest {
+    @TempDir
+    Path dir;
+
+    private Path node;
+    private Path journal;
+    private Path zip;
+
+    @BeforeEach
+    void unpack() throws IOException {
+        node = dir.resolve("steel-node-1");
+        zip = dir.resolve("out.zip");
+        Path settings = JoinBundle.issue(
+                        Authority.create(dir.resolve("certificates")),
+                        "node-1",
+                        "127.0.0.1",
+                        7701,
+                        7710,
+                        List.of("control"),
+                        List.of("127.0.0.1:7701"),
+                        null)
+                .unpack(node, 0);
+        Path state = NodeFile.read(settings).options().dir();
+        Files.writeString(Files.createDirectories(state.resolve("logs")).resolve("worker-0.log"), "a line");
+        journal = Files.writeString(state.resolve("journal.mv.db"), "jobs");
+    }
+
+    @Test
+    void shouldPackItsLogs() throws IOException {
+        try (SupportBundle bundle = new SupportBundle(zip)) {
+            bundle.addNode(node);
+
+            assertThat(bundle.names()).containsExactly("node/logs/worker-0.log");
+        }
+    }
+
+    @Test
+    void shouldBackItUpAndRestoreItPrivate() throws IOException {
+        NodeBackup.write(node, zip, (done, total) -> {});
+        Files.move(node, dir.resolve("lost"));
+
+        NodeBackup.restore(zip, (done, total) -> {});
+
+        assertThat(journal).hasContent("jobs");
+        assertThat(Files.getPosixFilePermissions(node)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
+    }
+
+    @Test
+    void shouldHoldTheJournalsLockToTheEndOfABackup() throws IOException {
+        List<Boolean> locked = new ArrayList<>();
+
+        NodeBackup.write(journal.getParent(), zip, (done, total) -> locked.add(kernelHoldsLock()));
+
+        assertThat(locked).containsExactly(true, true);
+    }
+
+    private boolean kernelHoldsLock() {
+        try {
+            String lock = ".* WRITE " + ProcessHandle.current().pid() + " \\S+:"
+                    + Files.getAttribute(journal, "unix:ino") + " .*";
+            return Files.readAllLines(Path.of("/proc/locks")).stream().anyMatch(line -> line.matches(lock));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void shouldLeaveNothingOfARefusedBackup() throws IOException {
+        try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
+                FileLock running = channel.lock()) {
+            assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))
+                    .hasMessageContaining("runs: end it first");
+            assertThat(running.isValid()).isTrue();
+        }
+        assertThat(dir).isDirectoryNotContaining("glob:**/out.zip*");
+    }
+}

@@ -1,0 +1,376 @@
+package org.steelworks.ops.cli.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.FaultyRelay;
+import org.steelworks.ops.cli.FaultyRelay.Fault;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.node.http.RunningServer;
+
+/** {@code steel download} against a server whose jobs' files the test writes. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class DownloadCommandTest {
+    /** In the archive's second block. */
+    private static final long FAULT_AT = 560_000;
+
+    private static final String EVAL = "kind: eval\neval: {model: model, tasks: [gsm8k], data: data}\n";
+
+    private RunningServer server;
+    private Path laptop;
+    private Path out;
+
+    @BeforeAll
+    void start(@TempDir Path node) throws Exception {
+        server = new RunningServer(node);
+        server.scheduler.tell(new JobScheduler.WorkersCounted(50));
+        TinyModel.write(node.resolve("model"));
+    }
+
+    @AfterAll
+    void stop() {
+        server.close();
+    }
+
+    @BeforeEach
+    void chooseFolder(@TempDir Path folder) throws IOException {
+        laptop = Files.createDirectory(folder.resolve("laptop"));
+        out = laptop.resolve("我的 model");
+    }
+
+    private CliRun steelAt(String url, Path token, Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster", url, "--token-file", token));
+        return CliRun.of(all.toArray());
+    }
+
+    private CliRun steel(Object... arguments) {
+        return steelAt(server.url(), server.tokens.tokenFile(), arguments);
+    }
+
+    private CliRun download(RunRequest run) {
+        return steel("download", run.job(), "--out", out);
+    }
+
+    private CliRun download(RunRequest run, FaultyRelay relay) {
+        return steelAt(relay.url(), server.tokens.tokenFile(), "download", run.job(), "--out", out);
+    }
+
+    /** The job's owner is the token named ada. */
+    private RunRequest submit(String recipe) throws Exception {
+        JobAnswer answer = AskPattern.<JobScheduler.Command, JobAnswer>ask(
+                        server.scheduler,
+                        replyTo -> new JobScheduler.Submit(
+                                null,
+                                recipe,
+                                "recipe",
+                                server.folder.toString(),
+                                null,
+                                null,
+                                0,
+                                new JobOwner("ada", 0, 0),
+                                replyTo),
+                        Duration.ofSeconds(20),
+                        server.system().scheduler())
+                .toCompletableFuture()
+                .get();
+        assertThat(answer).isInstanceOf(JobAnswer.Accepted.class);
+        RunRequest run = server.nextRun();
+        Files.createDirectories(run.dir());
+        return run;
+    }
+
+    private RunRequest trained(long... steps) throws Exception {
+        RunRequest run = submit(RunningServer.RECIPE);
+        writeWideModel(run.dir().resolve("model"));
+        TinyModel.writeCheckpoints(run.dir(), steps);
+        return run;
+    }
+
+    /** A model of about 9 MB, which is more than the server reads ahead of the client. */
+    private void writeWideModel(Path folder) throws IOException {
+        ObjectNode config = (ObjectNode) new ObjectMapper()
+                .readTree(TinyModel.golden("raw_raw/config.json").toFile());
+        Path shape = write(
+                laptop.resolveSibling("shape/config.json"),
+                config.put("vocab_size", 16_384).toString());
+        ModelCard card = new ModelCard("wide", List.of(), List.of());
+        new ModelExport(new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, card))
+                .export(
+                        ModelImport.readSpec(shape.getParent()),
+                        (parameter, first, weights) -> {
+                            for (long i = first; weights.hasRemaining(); i++) {
+                                weights.putFloat(parameter.name().length() + i * 1e-3f);
+                            }
+                        },
+                        folder);
+    }
+
+    private void finish(RunRequest run) {
+        run.replyTo().tell(new RunUpdate.Finished(200));
+        await().pollInterval(Duration.ofMillis(10))
+                .until(() -> server.job(run.job()).state().ended());
+    }
+
+    private Map<String, String> exported(Path run, String... options) throws IOException {
+        Path folder = Files.createTempDirectory(laptop.getParent(), "export").resolve(out.getFileName());
+        CliRun export = CliRun.of(Stream.concat(Stream.of("export", run, "--out", folder), Stream.of(options))
+                .toArray());
+        assertThat(export.exitCode()).as(export.err()).isZero();
+        return digests(folder);
+    }
+
+    private static Map<String, String> digests(Path folder) throws IOException {
+        Map<String, String> digests = new TreeMap<>();
+        try (Stream<Path> all = Files.walk(folder)) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                digests.put(
+                        folder.relativize(file).toString(),
+                        Digest128.of(ByteBuffer.wrap(Files.readAllBytes(file))).hex());
+            }
+        }
+        return digests;
+    }
+
+    private void assertDownloaded(CliRun download, Map<String, String> expected) throws IOException {
+        assertThat(download.exitCode()).as(download.err()).isZero();
+        assertThat(digests(out)).isEqualTo(expected);
+        assertThat(laptop.toFile().list()).containsExactly(out.getFileName().toString());
+    }
+
+    private void assertRefused(CliRun download, String message) {
+        assertThat(download.exitCode()).isNotZero();
+        assertThat(download.err()).contains(message);
+        assertThat(laptop).isEmptyDirectory();
+    }
+
+    private static Path write(Path file, String text) throws IOException {
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, text);
+    }
+
+    @Test
+    void shouldEqualTheExportOfARunningJobWithoutATokenizer() throws Exception {
+        RunRequest run = trained(10, 20);
+        Map<String, String> onNode = digests(run.dir());
+        CliRun download = download(run);
+        assertDownloaded(download, exported(run.dir()));
+        assertThat(download.err()).contains("step 20", "has no tokenizer", "has not finished");
+        assertThat(download.out().strip()).isEqualTo(out.toString());
+        assertThat(digests(run.dir())).isEqualTo(onNode);
+
+        Files.writeString(out.resolve("config.json"), "mine");
+        assertThat(download(run).err()).contains("already exists");
+        assertThat(out.resolve("config.json")).hasContent("mine");
+    }
+
+    @Test
+    void shouldWaitForTheEndAndEqualTheExportWithATokenizerInBfloat16() throws Exception {
+        RunRequest run = submit(RunningServer.RECIPE);
+        assertRefused(download(run), "has no checkpoint yet");
+        CompletableFuture<CliRun> waiting = CompletableFuture.supplyAsync(
+                () -> steel("download", run.job(), "--out", out, "--wait", "--dtype", "bfloat16"));
+        TinyModel.writeRun(run.dir(), 200);
+        RunTokenizer.copy(TinyModel.tokenizer(), run.dir());
+        assertThat(waiting).isNotDone();
+        finish(run);
+        assertDownloaded(waiting.get(), exported(run.dir(), "--dtype", "bfloat16"));
+        assertThat(out.resolve("vocab.json")).exists();
+    }
+
+    @Test
+    void shouldNotPassOffAFailedJobAsFinished() throws Exception {
+        RunRequest run = trained(10);
+        run.replyTo().tell(new RunUpdate.Failed(12, "the disk is full"));
+        assertRefused(steel("download", run.job(), "--out", out, "--wait"), "failed: the disk is full");
+    }
+
+    @Test
+    void shouldServeOnlyTheOwnerAndOperators() throws Exception {
+        Path owner = token("submitter", "ada");
+        RunRequest run = trained(10);
+        for (Path stranger : List.of(token("submitter", "bob"), token("viewer", "eve"))) {
+            CliRun download = steelAt(server.url(), stranger, "download", run.job(), "--out", out);
+            assertRefused(download, "STEEL-3003");
+            assertThat(download.exitCode()).isEqualTo(CommandFailure.UNAUTHORISED);
+        }
+        for (Path allowed : List.of(owner, token("operator", "olga"))) {
+            CliRun download = steelAt(server.url(), allowed, "download", run.job(), "--out", out);
+            assertThat(download.exitCode()).as(download.err()).isZero();
+            new DirectoryStore(laptop).delete(out.getFileName().toString());
+        }
+    }
+
+    private Path token(String role, String name) throws IOException {
+        return Files.writeString(
+                laptop.resolveSibling(name),
+                steel("token", "create", "--role", role, "--name", name).out());
+    }
+
+    @Test
+    void shouldResumeAfterTheConnectionBrokeAndTheRunDeletedTheCheckpoint() throws Exception {
+        RunRequest run = trained(10);
+        Map<String, String> expected = exported(run.dir());
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.CUT, FAULT_AT, 1, () -> {
+            TinyModel.writeCheckpoints(run.dir(), 20);
+            new DirectoryStore(run.dir()).delete("checkpoints/step-00000010");
+            return null;
+        })) {
+            CliRun download = download(run, relay);
+            assertDownloaded(download, expected);
+            assertThat(download.err()).contains("the download resumes").doesNotContain("Starting again");
+            assertThat(relay.relayed()).isLessThan(Files.size(out.resolve("model.safetensors")) + 100_000);
+        }
+    }
+
+    @Test
+    void shouldFetchADamagedBlockAgainAndGiveUpOnALinkThatAlwaysDamages() throws Exception {
+        RunRequest run = trained(10);
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.FLIP, 100_000, 99, () -> null)) {
+            assertRefused(download(run, relay), "arrived damaged 3 times");
+        }
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.FLIP, FAULT_AT, 1, () -> null)) {
+            CliRun download = download(run, relay);
+            assertDownloaded(download, exported(run.dir()));
+            assertThat(download.err()).contains("byte 524288 arrived damaged");
+        }
+    }
+
+    @Test
+    void shouldSkipACheckpointWithDamagedWeightsAsExportDoes() throws Exception {
+        RunRequest run = trained(10, 20);
+        Path file = run.dir().resolve("checkpoints/step-00000020/buckets-node-w0.safetensors");
+        byte[] bytes = Files.readAllBytes(file);
+        for (int i = bytes.length / 8; i < bytes.length; i += 1000) {
+            bytes[i] ^= 4;
+        }
+        Files.write(file, bytes);
+        CliRun download = download(run);
+        assertDownloaded(download, exported(run.dir()));
+        assertThat(download.err()).contains("step 20 was passed over", "the model of step 10");
+    }
+
+    @Test
+    void shouldReadNothingThroughLinksOrOutsideTheJobsFolder() throws Exception {
+        Path marker = write(laptop.resolveSibling("private/marker"), "not for the owner");
+        RunRequest run = trained(10);
+        RunTokenizer.copy(TinyModel.tokenizer(), run.dir());
+        for (String name : List.of(
+                "tokenizer/chat_template.jinja", "examples", "recipe.resolved.yaml", "checkpoints/step-00000011")) {
+            Path link = Files.createSymbolicLink(run.dir().resolve(name), marker);
+            CliRun download = download(run);
+            assertRefused(download, name + " is a symbolic link");
+            assertThat(download.err()).doesNotContain("not for the owner");
+            Files.delete(link);
+        }
+        Path elsewhere = TinyModel.writeRun(laptop.resolveSibling("other"), 30).resolve("checkpoints");
+        write(run.dir().resolve("recipe.resolved.yaml"), "checkpoint: {dir: " + elsewhere + "}");
+        assertRefused(download(run), "is outside the job's folder");
+    }
+
+    @Test
+    void shouldFetchOnlyTheResultsOfAnEvaluation() throws Exception {
+        RunRequest run = submit(EVAL);
+        String samples = "模型/samples_" + "long".repeat(30) + ".jsonl";
+        write(run.dir().resolve("results/" + samples), "");
+        write(run.dir().resolve("results/模型/results_1.json"), "{}");
+        Map<String, String> expected = digests(run.dir().resolve("results"));
+        write(run.dir().resolve("results/token"), "was here before the job");
+        write(run.dir().resolve("token"), "was here before the job");
+        assertRefused(download(run), "has no results yet");
+        finish(run);
+        assertDownloaded(download(run), expected);
+    }
+
+    @Test
+    void shouldFetchTheDocumentsOfAPrepareJob() throws Exception {
+        Path input =
+                write(laptop.resolveSibling("stories.jsonl"), "{\"text\": \"Once upon a time there was a mill.\"}\n");
+        String recipe = "kind: prepare\nprepare: {in: [" + input + "], recipe: steel-text-corrected}\n";
+        RunRequest run = submit(recipe);
+        CliRun prepare = CliRun.of("prepare", write(laptop.resolveSibling("clean.yaml"), recipe), "--out", run.dir());
+        assertThat(prepare.exitCode()).as(prepare.err()).isZero();
+        finish(run);
+        Map<String, String> expected = digests(run.dir());
+        expected.keySet()
+                .retainAll(List.of("stories.jsonl", "quarantine.jsonl", "report.json", "report.html", "trace.jsonl"));
+        assertThat(expected).containsKeys("stories.jsonl", "report.json");
+        assertDownloaded(download(run), expected);
+    }
+
+    @Test
+    void shouldStreamAPipelinesStagesAsAnArchiveThatTarUnpacks() throws Exception {
+        RunRequest run = submit(
+                """
+                kind: pipeline
+                stages:
+                  - kind: sft
+                    model: {init: model}
+                    data: {train: [{path: chat.jsonl}], template: qwen}
+                    train: {steps: 5, global_batch: 4, micro_batch: 2}
+                  - {kind: eval, eval: {tasks: [gsm8k], data: data}}
+                """);
+        TinyModel.writeRun(run.dir().resolve("1-sft"), 5);
+        write(run.dir().resolve("2-eval/results/m/results_1.json"), "{}");
+        finish(run);
+        Path tar = laptop.resolve("job.tar");
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create(server.url() + "/api/v1/jobs/" + run.job() + "/download"))
+                .header("Authorization", "Bearer " + server.admin)
+                .build();
+        assertThat(HttpClient.newHttpClient()
+                        .send(request, HttpResponse.BodyHandlers.ofFile(tar))
+                        .statusCode())
+                .isEqualTo(200);
+        Process unpack = new ProcessBuilder("tar", "-xf", tar.toString(), "-C", laptop.toString())
+                .redirectErrorStream(true)
+                .start();
+        assertThat(unpack.getInputStream()).isEmpty();
+        assertThat(unpack.waitFor()).isZero();
+        Path job = laptop.resolve(run.job().value());
+        assertThat(digests(job.resolve("1-sft")))
+                .isEqualTo(
+                        exported(run.dir().resolve("1-sft"), "--name", run.job().value()));
+        assertThat(job.resolve("2-eval/m/results_1.json")).hasContent("{}");
+    }
+}

@@ -1,0 +1,115 @@
+package org.steelworks.ops.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.admin.join.JoinBundle;
+import org.steelworks.ops.cli.CliRun;
+
+class CertCommandTest {
+    private static final String[] SHARED = {
+        "--database", "postgresql://steel:canary@10.0.0.9/mill", "--jobs-dir", "/shared/steel"
+    };
+
+    @TempDir
+    Path dir;
+
+    private CliRun cert(String what, Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of("cert", what, "--dir", dir.resolve("certificates")));
+        all.addAll(List.of(arguments));
+        return CliRun.of(all.toArray());
+    }
+
+    private JoinBundle bundle(String node) throws Exception {
+        return JoinBundle.read(dir.resolve("certificates").resolve(node + JoinBundle.ENDING));
+    }
+
+    @Test
+    void shouldMakeAFileForEachMachine() throws Exception {
+        assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
+        CliRun second = cert("node", "gpu-2", "--host", "10.0.0.2");
+
+        assertThat(second.exitCode()).as(second.err()).isZero();
+        assertThat(second.err()).contains("On 10.0.0.2: steel node --join gpu-2.join");
+        assertThat(bundle("node-1").roles()).containsExactly("control", "data", "gpu");
+        assertThat(bundle("node-1").jobs()).isNull();
+        assertThat(bundle("gpu-2").control()).containsExactly("10.0.0.1:7701");
+    }
+
+    @Test
+    void shouldTellAllMachinesOfAllControlNodes() throws Exception {
+        List<Object> three = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3"));
+        three.addAll(List.of(SHARED));
+        CliRun made = cert("init", three.toArray());
+        assertThat(made.exitCode()).as(made.err()).isZero();
+        assertThat(made.out().lines()).hasSize(3);
+        assertThat(made.out() + made.err()).doesNotContain("canary");
+        assertThat(cert("node", "gpu-4", "--host", "10.0.0.4").exitCode()).isZero();
+
+        for (String node : List.of("node-1", "node-3", "gpu-4")) {
+            assertThat(bundle(node).control())
+                    .as(node)
+                    .containsExactly("10.0.0.1:7701", "10.0.0.2:7701", "10.0.0.3:7701");
+        }
+        assertThat(bundle("node-3").jobs()).isEqualTo(bundle("node-1").jobs()).isNotNull();
+        assertThat(bundle("gpu-4").jobs()).as("workers need no database").isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'10.0.0.1,10.0.0.2', node-1, of two",
+        "'10.0.0.1,10.0.0.1,10.0.0.1', node-1, each on a machine of its own",
+        "'10.0.0.1,10.0.0.2,10.0.0.3', node-1, another name for each address",
+        "'10.0.0.1,10.0.0.2,10.0.0.3', 'a,b,c', give both --database and --jobs-dir",
+    })
+    void shouldRefuseControlNodesThatCannotWorkTogether(String hosts, String names, String why) {
+        CliRun refused = cert("init", "--host", hosts, "--name", names);
+
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(refused.err()).contains(why);
+        assertThat(dir.resolve("certificates")).doesNotExist();
+    }
+
+    @Test
+    void shouldRenewEveryFileWithItsSettings() throws Exception {
+        List<Object> three = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3", "--port", 7801));
+        three.addAll(List.of(SHARED));
+        assertThat(cert("init", three.toArray()).exitCode()).isZero();
+        JoinBundle before = bundle("node-2");
+
+        CliRun renewed = cert("renew");
+
+        assertThat(renewed.exitCode()).as(renewed.err()).isZero();
+        assertThat(renewed.out().lines()).hasSize(3);
+        assertThat(bundle("node-2").keyStore()).isNotEqualTo(before.keyStore());
+        assertThat(bundle("node-2"))
+                .usingRecursiveComparison()
+                .ignoringFields("keyStore", "trustStore", "password", "expires", "enrolmentKey")
+                .isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "::1, IPv6",
+        "[::1], IPv6",
+        "2001:db8::7, IPv6",
+        "10.0.0.1:7701, includes a port",
+        "10.0.0.256, IPv4 address"
+    })
+    void shouldRefuseAnUnusableHostBeforeWritingAnything(String host, String why) {
+        CliRun init = cert("init", "--host", host);
+        assertThat(init.exitCode()).isEqualTo(2);
+        assertThat(init.err()).contains(host, why);
+        assertThat(dir.resolve("certificates")).doesNotExist();
+
+        assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
+        assertThat(cert("node", "gpu-2", "--host", host).err()).contains(host, why);
+        assertThat(dir.resolve("certificates/gpu-2.join")).doesNotExist();
+    }
+}

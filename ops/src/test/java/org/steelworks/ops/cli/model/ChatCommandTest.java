@@ -1,0 +1,96 @@
+package org.steelworks.ops.cli.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.text.chat.ChatMessage;
+
+/** A model with random weights, 256 positions and a token for each byte. */
+class ChatCommandTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @TempDir
+    private Path folder;
+
+    private Path model;
+
+    @BeforeEach
+    void writeModel() throws IOException {
+        model = TinyModel.write(folder.resolve("model"));
+    }
+
+    private CliRun chat(String input, Object... options) {
+        Object[] arguments = new Object[options.length + 4];
+        System.arraycopy(new Object[] {"chat", model, "--max-new-tokens", 8}, 0, arguments, 0, 4);
+        System.arraycopy(options, 0, arguments, 4, options.length);
+        return CliRun.withInput(input, arguments);
+    }
+
+    private JsonNode saved(Path file) throws IOException {
+        List<String> lines = Files.readAllLines(file);
+        return JSON.readTree(lines.get(lines.size() - 1)).path("messages");
+    }
+
+    @Test
+    void eachLineOfAPipeGetsTheAnswerThatGenerateGives() throws IOException {
+        Path file = folder.resolve("said.jsonl");
+
+        CliRun run = chat("Hi\n/save " + file + "\n");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        CliRun same = CliRun.of("generate", "--model", model, "--chat", "--prompt", "Hi", "--max-new-tokens", 8);
+        assertThat(run.out()).isEqualTo(same.out()).isNotBlank();
+        assertThat(saved(file).toString())
+                .startsWith("[{\"role\":\"user\",\"content\":\"Hi\"},{\"role\":\"assistant\"");
+        assertThat(saved(file).path(1).path("content").asText() + "\n").isEqualTo(run.out());
+    }
+
+    @Test
+    void messagesOfSeveralLinesAndCommands() throws IOException {
+        Path file = folder.resolve("said.jsonl");
+
+        CliRun run = chat("one\\\ntwo\n/system Be short.\nthree\n/save " + file + "\n/what\n/help\n/exit\nnot read\n");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(saved(file)).hasSize(3);
+        assertThat(saved(file).path(0).path("content").asText()).isEqualTo("Be short.");
+        assertThat(saved(file).path(1).path("content").asText()).isEqualTo("three");
+        assertThat(run.err()).contains("no command /what").contains("/reset");
+    }
+
+    @Test
+    void theOldestTurnsAreForgottenWhereTheModelReadsNoMore() throws IOException {
+        Path file = folder.resolve("said.jsonl");
+
+        CliRun run = chat(("x".repeat(60) + "\n").repeat(4) + "/save " + file + "\n" + "y".repeat(400) + "\n");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.err()).contains("messages are forgotten").contains("say it shorter");
+        assertThat(saved(file).size()).isLessThan(8);
+        assertThat(saved(file).path(0).path("role").asText()).isEqualTo("user");
+    }
+
+    @Test
+    void anAnswerIsNeverForgottenWithoutItsQuestion() throws IOException {
+        Conversation conversation = new Conversation("s");
+        for (int i = 0; i < 3; i++) {
+            conversation.user("q" + i);
+            conversation.assistant("a" + i);
+        }
+        conversation.user("q3");
+
+        assertThat(conversation.fit(List::size, 5)).isEqualTo(4);
+
+        assertThat(conversation.messages()).extracting(ChatMessage::content).containsExactly("s", "q2", "a2", "q3");
+    }
+}

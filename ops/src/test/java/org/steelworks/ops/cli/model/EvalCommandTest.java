@@ -1,0 +1,117 @@
+package org.steelworks.ops.cli.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyModel;
+
+class EvalCommandTest {
+    @TempDir
+    private Path folder;
+
+    private Path model;
+    private Path exam;
+
+    @BeforeEach
+    void prepare() throws IOException {
+        model = TinyModel.write(folder.resolve("model"));
+        exam = folder.resolve("exam");
+        Files.createDirectories(exam.resolve("test"));
+        Files.writeString(exam.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,B\n1,水,1,2,3,4,A\n");
+    }
+
+    @Test
+    void scoresForPeopleAndMachines() throws IOException {
+        CliRun text = eval("cmmlu", "--partial");
+        CliRun json = eval("cmmlu", "--partial", "--json");
+
+        assertThat(text.exitCode()).as(text.err()).isZero();
+        assertThat(text.out()).contains("cmmlu_arts").contains("2 samples").contains("1 of 67 subjects");
+        JsonNode node = new ObjectMapper().readTree(json.out());
+        double accuracy = node.path("scores").path("cmmlu").path("acc").asDouble(-1);
+        assertThat(accuracy).isIn(0.0, 0.5, 1.0);
+        assertThat(Path.of(node.path("results").asText())).exists();
+    }
+
+    @Test
+    void examsOfWhichSubjectsAreMissingNeedAWord() {
+        assertThat(eval("cmmlu", "--chat").err())
+                .contains("66 of 67 subjects of cmmlu are missing")
+                .contains("--partial");
+
+        CliRun run = eval("cmmlu", "--chat", "--partial");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.out()).contains("cmmlu_chat_arts").contains("no_answer").contains("cut_off");
+    }
+
+    @Test
+    void savedAnswersAreScoredAgainWithoutTheModel() {
+        CliRun first = eval("cmmlu", "--chat", "--partial");
+
+        CliRun again = CliRun.of("eval", "rescore", folder.resolve("out"));
+
+        assertThat(again.exitCode()).as(again.err()).isZero();
+        assertThat(again.out()).isEqualTo(first.out());
+        assertThat(again.err()).contains("results: ");
+        assertThat(CliRun.of("eval", "rescore", exam).exitCode()).isEqualTo(4);
+    }
+
+    @Test
+    void whatIsNeededIsNamedTogether() {
+        CliRun run = CliRun.of("eval", "--tasks", "cmmlu", "--out", folder);
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("Missing required options: --model, --data");
+    }
+
+    @Test
+    void tasksThatAreNotThereAreRefusedByName() {
+        CliRun unknown = eval("cmmlu,cmlu");
+        assertThat(unknown.exitCode()).isEqualTo(2);
+        assertThat(unknown.err())
+                .contains("there is no task 'cmlu'; supported are cmmlu, ceval, mmlu, gsm8k, humaneval, ppl");
+        assertThat(eval("cmmlu", "--limit", 0).exitCode()).isEqualTo(2);
+    }
+
+    @Test
+    void dataThatCannotBeUsedAreNamed() throws IOException {
+        assertThat(eval("ppl").exitCode()).isEqualTo(4);
+        assertThat(eval("cmmlu", "--partial", "--few-shot", 2).err()).contains("dev");
+        assertThat(eval("cmmlu", "--partial", "--tokenizer", "/nowhere").exitCode())
+                .isEqualTo(4);
+        Files.writeString(exam.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,F\n");
+        CliRun wrong = eval("cmmlu", "--partial");
+        assertThat(wrong.exitCode()).isEqualTo(1);
+        assertThat(wrong.err()).contains("arts.csv, line 2: the answer is 'F'");
+    }
+
+    @Test
+    void stylesThatDoNotGoTogetherAreRefused() {
+        CliRun run = eval("cmmlu", "--partial", "--style", "lm-eval");
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.out()).contains("cmmlu_arts").contains("acc_norm");
+
+        assertThat(eval("cmmlu", "--style", "lmeval").err()).contains("there are original and lm-eval");
+        assertThat(eval("cmmlu", "--style", "lm-eval", "--chat").exitCode()).isEqualTo(2);
+        assertThat(eval("cmmlu", "--letters", "--chat").err()).contains("take one of the two");
+        assertThat(eval("gsm8k", "--style", "lm-eval").err()).contains("lm-eval's way of asking gsm8k is not there");
+        assertThat(eval("mmlu", "--letters").err()).contains("in the style lm-eval only");
+    }
+
+    private CliRun eval(String tasks, Object... more) {
+        Object[] arguments = {"eval", "--model", model, "--tasks", tasks, "--data", exam, "--out", folder.resolve("out")
+        };
+        Object[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
+        System.arraycopy(more, 0, all, arguments.length, more.length);
+        return CliRun.of(all);
+    }
+}

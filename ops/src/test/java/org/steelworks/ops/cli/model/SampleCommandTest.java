@@ -1,0 +1,68 @@
+package org.steelworks.ops.cli.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyModel;
+
+class SampleCommandTest {
+    @TempDir
+    private Path folder;
+
+    private CliRun sample(int newTokens) {
+        return CliRun.of(
+                "sample",
+                "--model",
+                folder.resolve("model"),
+                "--prompts",
+                folder.resolve("prompts.jsonl"),
+                "--out",
+                folder.resolve("out"),
+                "--completions",
+                2,
+                "--max-new-tokens",
+                newTokens,
+                "--temperature",
+                1,
+                "--reward-command",
+                "sh",
+                folder.resolve("reward.sh"));
+    }
+
+    @Test
+    void shouldKeepRightAnswersAndGoOnWhereItWasStopped() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        Files.write(
+                folder.resolve("prompts.jsonl"),
+                List.of("{\"prompt\": \"a\", \"answer\": 1}", "{\"prompt\": \"b\", \"answer\": 0}"));
+        // right is whatever is said to the first prompt
+        Files.writeString(
+                folder.resolve("reward.sh"),
+                "while read -r l; do case $l in *'\"answer\":1'*) echo 1;; *) echo 0;; esac; done");
+        Path answers = folder.resolve("out/answers.jsonl");
+        Path right = folder.resolve("out/right.jsonl");
+
+        CliRun whole = sample(6);
+        assertThat(whole.exitCode()).as(whole.err()).isZero();
+        List<String> lines = Files.readAllLines(answers);
+        assertThat(lines).hasSize(2);
+        assertThat(right)
+                .content()
+                .contains("{\"messages\":[{\"role\":\"user\",\"content\":\"a\"}")
+                .doesNotContain("\"b\"");
+
+        Files.writeString(answers, lines.get(0) + "\n" + lines.get(1).substring(0, 20));
+        assertThat(sample(6).err()).contains("prompt 2/2").doesNotContain("prompt 1/2");
+        assertThat(Files.readAllLines(answers)).isEqualTo(lines);
+
+        CliRun other = sample(7);
+        assertThat(other.exitCode()).isEqualTo(2);
+        assertThat(other.err()).contains("take the same options to go on, or another folder");
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.ops.cli.quickstart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.console.FittedLine;
+
+class FolderRunTest {
+    private static final QuickstartConsole CONSOLE = new QuickstartConsole() {
+        @Override
+        public void say(String line) {}
+
+        @Override
+        public void progress(String stage, double share, FittedLine detail) {}
+    };
+
+    @Test
+    void shouldRefuseAnEarlierQuickstartAndNotAFolderOfTexts(@TempDir Path dir) throws IOException {
+        Path corpus = Files.createDirectories(dir.resolve("corpus"));
+        FolderRun run = new FolderRun(dir, 1, CONSOLE);
+
+        run.begin(false, "node");
+        run.begin(true, "corpus", "node");
+
+        assertThat(corpus).isDirectory();
+        assertThatThrownBy(() -> run.begin(false, "corpus", "node"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("add --resume to go on with it");
+    }
+}

@@ -1,0 +1,56 @@
+package org.steelworks.ops.cli.quickstart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class NextStepsTest {
+    private static final Path HOME = Path.of("/src/steelworks");
+
+    private static List<String> lines(Path present, Path dir) {
+        return new NextSteps(HOME, present, dir, 3).lines("请问歌手属于哪一类？");
+    }
+
+    @Test
+    void shouldUseRelativePathsInTheCheckout() {
+        assertThat(lines(HOME, HOME.resolve("quickstart")))
+                .contains(
+                        "  ./steel generate --model quickstart/model --prompt '苹果是' --max-new-tokens 60",
+                        "Talk to it (请问歌手属于哪一类？), or let it write:",
+                        "  ./steel chat quickstart/model",
+                        "  ./steel serve quickstart/model     # in a browser",
+                        "  ./steel checkpoint verify quickstart/run",
+                        "  ./steel quickstart --in quickstart/clean/stories.jsonl --minutes 5",
+                        "  ./steel up --workers 3 --dir quickstart/cluster");
+    }
+
+    @Test
+    void shouldUseAbsolutePathsElsewhereSoThatTheyWorkInEveryFolder() {
+        assertThat(lines(Path.of("/home/a"), Path.of("/home/a/q")))
+                .contains(
+                        "  /src/steelworks/steel checkpoint verify /home/a/q/run",
+                        "  /src/steelworks/steel quickstart --in /home/a/q/clean/stories.jsonl --minutes 5");
+        assertThat(lines(HOME, Path.of("/tmp/q"))).contains("  ./steel checkpoint verify /tmp/q/run");
+    }
+
+    @Test
+    void shouldQuoteWhatTheShellWouldTakeApart() {
+        assertThat(lines(HOME, HOME.resolve("my 'first' run")))
+                .contains("  ./steel checkpoint verify 'my '\\''first'\\'' run/run'");
+    }
+
+    @Test
+    void shouldPassTheOpeningOfATextAsOneWord() {
+        List<String> steps =
+                new NextSteps(HOME, HOME, HOME.resolve("my-model"), 2).afterOwnText("it's a test", "what's that?");
+
+        assertThat(steps)
+                .contains("  ./steel generate --model my-model/model --prompt 'it'\\''s a test' --max-new-tokens 200"
+                        + " --temperature 0.8")
+                .contains("Talk to it (what's that?):", "  ./steel chat my-model/model");
+        assertThat(new NextSteps(HOME, HOME, HOME.resolve("my-model"), 2).afterOwnText("it", ""))
+                .noneMatch(line -> line.contains("steel chat"));
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.ops.cli.quickstart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.console.FittedLine;
+
+/** A quickstart that the first released build left unfinished, with its own corpus, tokenizer, model and steps. */
+@Timeout(300)
+class ReleasedQuickstartSystemTest {
+    private static final int STEPS = 280;
+    private static final int MORE = 3;
+
+    private static final class Ended extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    @Test
+    void shouldGoOnByTheRecipeInItsFolder(@TempDir Path folder) throws Exception {
+        unpack(folder);
+        Path ledger = folder.resolve("run/ledger.jsonl");
+        List<String> earlier = Files.readAllLines(ledger);
+
+        QuickstartConsole console = new QuickstartConsole() {
+            @Override
+            public void say(String line) {}
+
+            @Override
+            public void progress(String stage, double share, FittedLine detail) {
+                if (stage.equals(Stage.TRAIN.title()) && share * STEPS > earlier.size() + MORE - 0.5) {
+                    throw new Ended();
+                }
+            }
+        };
+        assertThatThrownBy(() -> new QuickstartRun(new QuickstartSpec(folder, 2, 0, true, 0), console).run())
+                .isInstanceOf(Ended.class);
+
+        List<String> now = Files.readAllLines(ledger);
+        assertThat(now).hasSizeGreaterThanOrEqualTo(earlier.size() + MORE).startsWith(earlier.toArray(String[]::new));
+    }
+
+    private static void unpack(Path folder) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(
+                ReleasedQuickstartSystemTest.class.getResourceAsStream("/released/quickstart.zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = folder.resolve(entry.getName());
+                Files.createDirectories(file.getParent());
+                Files.copy(zip, file);
+            }
+        }
+    }
+}

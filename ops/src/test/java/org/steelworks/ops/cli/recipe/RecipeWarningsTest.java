@@ -1,0 +1,148 @@
+package org.steelworks.ops.cli.recipe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.OnePromptTest;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.jobs.files.SettingsRule;
+import org.steelworks.ops.jobs.files.SettingsRule.Cpus;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+
+class RecipeWarningsTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String NO_WARMUP = "train.schedule.warmup_steps=0";
+
+    @TempDir
+    private Path folder;
+
+    private Path recipe;
+
+    /** 40 examples in a JSON array, of which one pass is 10 steps of 4 leaves. */
+    @BeforeEach
+    void write() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        String example = "{\"instruction\": \"a\", \"output\": \"b\"}";
+        Files.writeString(
+                folder.resolve("chat.json"), Collections.nCopies(40, example).toString());
+        recipe = Files.writeString(
+                folder.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: model}
+                data: {train: [{path: chat.json}]}
+                train: {epochs: 1, global_batch: 4, micro_batch: 1, precision: fp32}
+                """);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SFT, 3e-4, 135000000, true",
+        "SFT, 1e-4, 135000000, false",
+        "DPO, 1e-4, 135000000, true",
+        "DPO, 5e-6, 1100000000, false",
+        "SFT, 4e-3, 1000000, false",
+        "SFT, 1e-2, 1000000, true",
+        "DPO, 1e-4, 1000000, false",
+        "DPO, 3e-4, 1000000, true",
+        "PRETRAIN, 1e-2, 135000000, false",
+        "GRPO, 1e-2, 135000000, false"
+    })
+    void shouldWarnOfARateFarAboveTheUsualRange(RunKind kind, double lr, long parameters, boolean warns) {
+        assertThat(SettingsRule.rate(kind, lr, parameters).isPresent()).isEqualTo(warns);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, 1, 2, ''",
+        "1, 1, 3, Set it to 3",
+        "4, 2, 16, ''",
+        "8, 1, 16, smaller train.micro_batch",
+        "2, 1, 16, add workers"
+    })
+    void shouldWarnWhereMostCoresStayIdle(int workers, int threads, int cores, String hint) {
+        String said = warnings(new Cpus(workers, threads, cores), NO_WARMUP);
+
+        assertThat(said.contains("cluster.threads_per_worker")).as(said).isEqualTo(!hint.isEmpty());
+        assertThat(said).contains(hint);
+        assertThat(warnings(new Cpus(workers, threads, cores), NO_WARMUP, "train.device=cuda"))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldWarnOfAWarmupThatIsLongerThanTheRun() {
+        Cpus busy = new Cpus(1, 1, 1);
+
+        assertThat(warnings(busy))
+                .contains("train.schedule.warmup_steps: the warm-up of 1,000 steps is longer than the run of 10,")
+                .contains("stays below 3.0e-06");
+        assertThat(warnings(busy, "train.schedule.warmup_steps=11")).contains("the run of 10,");
+        assertThat(warnings(busy, "train.schedule.warmup_steps=10")).isEmpty();
+        assertThat(warnings(busy, "train.epochs=0", "train.steps=4")).contains("the run of 4,");
+        assertThat(warnings(busy, "data.train=[{path: later.jsonl}]")).isEmpty();
+    }
+
+    @Test
+    void shouldWarnOnceTheRowsAreMadeWherePackingShortensTheRun() throws IOException {
+        RunSpec spec =
+                read("data.packing=apart", "train.schedule.warmup_steps=10").spec();
+        Path run = Files.createDirectories(folder.resolve("run"));
+
+        assertThat(TuningRun.examples(TuningRun.prepared(spec, run), run))
+                .contains("warning: train.schedule.warmup_steps");
+    }
+
+    @Test
+    void shouldCountTheCoresOfTheClusterAndNameTheStage() throws IOException {
+        Path file = Files.writeString(folder.resolve("all.yaml"), "kind: pipeline\nstages: [sft.yaml]\n");
+        String status =
+                """
+                {"workers": [{"node": "a"}, {"node": "a"}], "jobs": [{"id": "own", "state": "running"}],
+                 "nodes": [{"name": "a", "cores": 32}, {"name": "control", "cores": 4}]}
+                """;
+        StringWriter alone = new StringWriter();
+        StringWriter shared = new StringWriter();
+
+        RecipeWarnings.print(OnePromptTest.read(file, List.of()), "own", JSON.readTree(status), new PrintWriter(alone));
+        RecipeWarnings.print(read(NO_WARMUP), "second", JSON.readTree(status), new PrintWriter(shared));
+
+        assertThat(alone.toString()).contains("stages.1.train.schedule.warmup_steps", "uses 2 of 32 cores");
+        assertThat(shared.toString()).isEmpty();
+    }
+
+    @Test
+    void shouldKeepTheJsonOfAPlanParseable() throws IOException {
+        CliRun plan = CliRun.of(
+                "plan", recipe, "--json", "--set", "train.optimizer.lr=0.1", "--set", "data.sequence_length=16");
+
+        assertThat(plan.exitCode()).as(plan.err()).isZero();
+        assertThat(JSON.readTree(plan.out()).has("parameters")).isTrue();
+        assertThat(plan.err()).contains("train.schedule.warmup_steps", "train.optimizer.lr: the learning rate 1.0e-01");
+    }
+
+    private Recipe read(String... sets) {
+        return OnePromptTest.read(recipe, List.of(sets));
+    }
+
+    private String warnings(Cpus cpus, String... sets) {
+        StringWriter err = new StringWriter();
+        RecipeWarnings.print(read(sets), cpus, new PrintWriter(err));
+        return err.toString();
+    }
+}

@@ -1,0 +1,189 @@
+package org.steelworks.ops.jobs.eval;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.eval.run.EvalRun;
+import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.PromptOptions;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.scores.Score;
+import org.steelworks.ops.jobs.scores.ScoresFile;
+
+/** Evaluations with real processes. */
+@Timeout(400)
+class EvalJobActorTest {
+    private static final Duration WAIT = Duration.ofMinutes(2);
+    private static final int QUESTIONS = 90;
+
+    @TempDir
+    Path temp;
+
+    private ActorTestKit kit;
+    private TestProbe<RunUpdate> scheduler;
+
+    @BeforeEach
+    void start() throws IOException {
+        kit = ActorTestKit.create();
+        scheduler = kit.createTestProbe(RunUpdate.class);
+        TinyModel.write(temp.resolve("model"));
+        StringBuilder table = new StringBuilder(",Question,A,B,C,D,Answer\n");
+        for (int i = 0; i < QUESTIONS; i++) {
+            table.append(i + "," + i + "加二," + (i + 2) + "," + i + "," + (i + 1) + "," + (i + 3) + ",A\n");
+        }
+        Files.createDirectories(temp.resolve("exam/test"));
+        Files.writeString(temp.resolve("exam/test/arts.csv"), table);
+    }
+
+    @AfterEach
+    void stop() {
+        kit.shutdownTestKit();
+    }
+
+    private ActorRef<RunCommand> launch(String model, boolean resume, long fence) {
+        return launch(model, "", resume, fence);
+    }
+
+    private ActorRef<RunCommand> launch(String model, String more, boolean resume, long fence) {
+        String recipe =
+                "kind: eval\neval: {model: " + model + ", tasks: [cmmlu], data: exam, partial: true" + more + "}\n";
+        RunRequest request = new RunRequest(
+                new JobId("eval-1"),
+                RunRecipes.reader().read(recipe, "eval.yaml", temp, Overrides.none()),
+                temp.resolve("job"),
+                resume,
+                0,
+                fence,
+                scheduler.getRef(),
+                kit.system().ignoreRef(),
+                false,
+                false);
+        return kit.spawn(EvalJob.launch(request, news -> {}, Clock.systemUTC()), DispatcherSelector.blocking());
+    }
+
+    private <T extends RunUpdate> T await(Class<T> kind) {
+        RunUpdate update = scheduler.receiveMessage(WAIT);
+        while (!kind.isInstance(update)) {
+            assertThat(update).isNotInstanceOf(RunUpdate.Failed.class);
+            update = scheduler.receiveMessage(WAIT);
+        }
+        return kind.cast(update);
+    }
+
+    private static Stream<ProcessHandle> processes() {
+        return ProcessHandle.current()
+                .children()
+                .filter(child -> child.info().commandLine().orElse("").contains(EvalMain.class.getName()));
+    }
+
+    /** Samples by the name of their file, without its time. */
+    private static Map<String, String> samples(Path results) throws IOException {
+        Map<String, String> samples = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(results)) {
+            for (Path file :
+                    files.filter(file -> file.toString().endsWith(".jsonl")).toList()) {
+                samples.put(file.getFileName().toString().replaceFirst("_20.*", ""), Files.readString(file));
+            }
+        }
+        return samples;
+    }
+
+    @Test
+    void shouldWriteTheSamplesOfOneProcessWhateverIsKilledOnTheWay() throws IOException {
+        EvalRun.run(
+                EvalSpec.of(temp.resolve("model"), List.of(EvalTask.CMMLU), temp.resolve("exam"), temp.resolve("alone"))
+                        .withAsking(new PromptOptions(false, false, true)),
+                (task, done, total) -> {});
+        kit.spawn(EvalHost.create(1, temp.resolve("node-1")), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, temp.resolve("node-2")), DispatcherSelector.blocking());
+
+        ActorRef<RunCommand> first = launch("model", false, 1);
+        assertThat(await(RunUpdate.Cleaned.class).unitsTotal()).isEqualTo(QUESTIONS);
+        processes().forEach(ProcessHandle::destroyForcibly);
+        RunUpdate.Cleaned more = await(RunUpdate.Cleaned.class);
+        kit.stop(first, WAIT);
+        ActorRef<RunCommand> second = launch("model", true, 2);
+
+        assertThat(await(RunUpdate.Cleaned.class).unitsDone()).isGreaterThanOrEqualTo(more.unitsDone());
+        assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
+        assertThat(samples(temp.resolve("job/results"))).hasSize(1).isEqualTo(samples(temp.resolve("alone")));
+        assertThat(EvalScores.read(temp.resolve("job")).get("cmmlu_arts")).containsOnlyKeys("acc");
+
+        // the scheduler may end before it has heard of the end
+        kit.stop(second, WAIT);
+        launch("model", true, 3);
+        assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
+    }
+
+    @Test
+    void shouldScoreTheCheckpointsOfARunAsTheyAppearAlsoThoseThatItLetsGoMeanwhile() throws Exception {
+        Path run = temp.resolve("run");
+        TinyModel.writeRun(run, 1);
+        Files.writeString(run.resolve("recipe.resolved.yaml"), "kind: pretrain\n");
+        for (String file : List.of("vocab.json", "merges.txt", "tokenizer_config.json")) {
+            Files.createDirectories(run.resolve("tokenizer"));
+            Files.copy(
+                    TinyModel.tokenizer().resolve(file),
+                    run.resolve("tokenizer").resolve(file));
+        }
+        EvalRun.run(
+                EvalSpec.of(run, List.of(EvalTask.CMMLU), temp.resolve("exam"), temp.resolve("alone"))
+                        .withAsking(new PromptOptions(false, false, true))
+                        .withLimit(12),
+                (task, done, total) -> {});
+        kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+
+        String all = ", limit: 12, checkpoints: all";
+        ActorRef<RunCommand> first = launch("run", all, false, 1);
+        await(RunUpdate.Cleaned.class);
+        new DirectoryStore(run.resolve("checkpoints")).delete("step-00000001");
+        kit.stop(first, WAIT);
+        launch("run", all, true, 2);
+        while (await(RunUpdate.Cleaned.class).sentence().isEmpty()) {}
+        assertThat(run.resolve("scoring-eval-1")).doesNotExist();
+        assertThat(samples(temp.resolve("job/results"))).isEqualTo(samples(temp.resolve("alone")));
+        TinyModel.writeCheckpoints(run, 2);
+        Files.writeString(run.resolve("events.jsonl"), "{\"type\":\"ended\",\"reason\":\"the last step is done\"}\n");
+
+        assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(24);
+        assertThat(ScoresFile.read(run)).extracting(Score::step).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void shouldSayWhyNoNodeCanLoadTheModel() {
+        kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+
+        launch("elsewhere", false, 1);
+
+        RunUpdate update = scheduler.receiveMessage(WAIT);
+        while (update instanceof RunUpdate.Waiting) {
+            update = scheduler.receiveMessage(WAIT);
+        }
+        assertThat(((RunUpdate.Failed) update).reason()).contains("elsewhere: there is no such folder");
+    }
+}

@@ -1,0 +1,44 @@
+package org.steelworks.ops.jobs.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.pipeline.StageRule.Step;
+
+class StageRuleTest {
+    private static JobView stage(JobState state) {
+        return new JobView(
+                new JobId("sft-1"), "", "sft", state, "", 0, 1, 9, null, null, 0, 1, "/run", 0, 0, null, null);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "QUEUED,    true,  false, WATCH",
+        "QUEUED,    true,  true,  STOP",
+        "RUNNING,   false, false, WATCH",
+        "RUNNING,   true,  true,  STOP",
+        "STOPPING,  true,  true,  WATCH",
+        "STOPPED,   true,  true,  STOPPED",
+        "STOPPED,   true,  false, STOPPED",
+        "STOPPED,   false, false, RESUME",
+        "FAILED,    true,  false, FAILED",
+        "FAILED,    false, false, RESUME",
+        "FAILED,    false, true,  STOPPED",
+        "SUCCEEDED, false, false, NEXT",
+        "SUCCEEDED, true,  true,  NEXT"
+    })
+    void itFollowsItsStage(JobState state, boolean followed, boolean stopping, Step step) {
+        assertThat(StageRule.decide(stage(state), followed, stopping)).isEqualTo(step);
+    }
+
+    @Test
+    void aStageThatIsNotThereIsMadeUnlessThePipelineStops() {
+        assertThat(StageRule.decide(null, false, false)).isEqualTo(Step.SUBMIT);
+        assertThat(StageRule.decide(null, false, true)).isEqualTo(Step.STOPPED);
+    }
+}

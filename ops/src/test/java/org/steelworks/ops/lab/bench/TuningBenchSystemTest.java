@@ -1,0 +1,61 @@
+package org.steelworks.ops.lab.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Real fine-tuning, started as the launcher would start it.
+ *
+ * <p>The short form, a bench of pretraining, is {@link TrainBenchSystemTest}.
+ */
+@Tag("long")
+class TuningBenchSystemTest {
+    /** Wide enough for the quickstart's tokenizer. */
+    private static final ModelSpec TINY =
+            new BenchModel(16, 1, 2, 16, 1, 1, FeedForwardKind.RAW, MlpKind.RAW, 4096, 512, 1, 1).spec();
+
+    @TempDir
+    private Path dir;
+
+    @Test
+    void examplesAreLearntAloneAndPacked() throws IOException {
+        JsonNode report = new TuningBench(TestLauncher.write(dir, 0), TINY, 1, 1, null, 1, line -> {}).run(dir);
+
+        assertThat(report.at("/steel/learnt_tokens_per_second").asDouble()).isPositive();
+        assertThat(report.at("/steel_apart/gain").asDouble()).isPositive();
+        assertThat(report.at("/steel_apart/planned_mib").asLong()).isPositive();
+    }
+
+    @Test
+    void aGivenModelIsMeasuredBesideItsPlan() throws IOException {
+        UntrainedFolder.write(TINY, dir);
+        JsonNode report = new ModelTuningBench(
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 1, 1, null, 1, line -> {})
+                .run(dir);
+
+        assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
+        assertThat(report.at("/steel/all_processes_peak_mib").asLong())
+                .isGreaterThan(report.at("/steel/peak_mib").asLong());
+        assertThat(report.path("plan"))
+                .hasSize(3)
+                .allMatch(figure -> figure.path("ratio").asDouble() > 0);
+    }
+
+    @Test
+    void answersAreWrittenAndLearntFrom() throws IOException {
+        JsonNode report = new RolloutBench(TestLauncher.write(dir, 0), TINY, 1, 2, 4, null, 1, line -> {}).run(dir);
+
+        assertThat(report.at("/steel/processor_ms_per_token").asDouble()).isPositive();
+        assertThat(report.at("/grpo_step/seconds").asDouble()).isPositive();
+        assertThat(report.at("/grpo_step/planned_seconds").asDouble()).isPositive();
+    }
+}

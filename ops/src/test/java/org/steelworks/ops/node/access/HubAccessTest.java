@@ -1,0 +1,110 @@
+package org.steelworks.ops.node.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
+import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
+
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.hub.LocalHub;
+
+/** Hub models of a confined token, on a node whose cache an administrator's job has filled. */
+class HubAccessTest {
+    @TempDir
+    Path folder;
+
+    private LocalHub server;
+    private HubSettings hub;
+    private Path snapshot;
+
+    @BeforeEach
+    void fillTheCache() throws IOException {
+        server = new LocalHub();
+        server.push("main", FIRST, LocalHub.tinyModel(folder.resolve("model")));
+        Path home = Files.createDirectories(folder.resolve("home"));
+        Files.writeString(home.resolve("token"), "marker-of-file");
+        hub = server.settings(home, "HF_TOKEN", "marker-of-environment");
+        snapshot = new Hub(hub, HubProgress.NONE).fetch(new HubName(NAME, ""), HubPart.MODEL);
+        assertThat(server.seen).extracting(LocalHub.Seen::authorization).contains("Bearer marker-of-environment");
+        server.seen.clear();
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    @Test
+    void shouldAllowAPublicModelWithoutSendingTheNodesToken() {
+        require(NAME, "");
+        assertThat(server.seen)
+                .isNotEmpty()
+                .extracting(LocalHub.Seen::authorization)
+                .containsOnlyNulls();
+    }
+
+    /** A private model is hidden altogether; a gated one is listed, but its files are refused. */
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/resolve/"})
+    void shouldRefuseACachedModelThatNeedsAToken(String refusedPaths) {
+        server.fault = exchange -> exchange.getRequestURI().getPath().contains(refusedPaths)
+                && !exchange.getRequestHeaders().containsKey("Authorization")
+                && LocalHub.refuse(
+                        exchange, 401, "X-Error-Code", refusedPaths.equals("/") ? "RepoNotFound" : "GatedRepo");
+        for (String name : List.of(NAME, NAME + "@" + FIRST)) {
+            assertRefused(name, "hub-models = [\"other/*\"]", "steel.access.hub-models");
+            require(name, "hub-models = [\"acme/tiny\"]");
+            require(name, "hub-models = [\"acme/*\"]");
+        }
+        assertRefused(snapshot.toString(), "", "steel.access.read-roots");
+    }
+
+    @Test
+    void shouldNotTrustTheCacheWhileTheHubIsDown() {
+        server.fault = exchange -> LocalHub.refuse(exchange, 503, "Retry-After", "0");
+        assertRefused(NAME, "", "steel.access.hub-models");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read-roots = [data]", "reward-commands = [\"python3 r.py\"]", "hub-models = [acme]"})
+    void shouldNameAWrongSetting(String setting) {
+        assertThatThrownBy(() -> require(NAME, setting))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith("steel.access." + setting.substring(0, setting.indexOf(' ')));
+    }
+
+    private void assertRefused(String model, String settings, String named) {
+        assertThatThrownBy(() -> require(model, settings))
+                .isInstanceOfSatisfying(
+                        AccessRefused.class, e -> assertThat(e.hint()).contains(named));
+    }
+
+    private void require(String model, String settings) {
+        AccessSettings access = AccessSettings.from(
+                ConfigFactory.parseString("steel.access {read-roots = [\"" + folder + "\"]\n" + settings + "}")
+                        .withFallback(ConfigFactory.load()),
+                folder.resolve("node"),
+                folder.resolve("node/jobs"));
+        String recipe =
+                "{kind: sft, model: {init: " + model + "}, data: {train: [{path: rows}]}, train: {global_batch: 8}}";
+        new Access(access, hub)
+                .of(new JobOwner("ada", 0, 0, "1", true), List.of())
+                .requireRecipe(recipe, "recipe", folder, null);
+    }
+}

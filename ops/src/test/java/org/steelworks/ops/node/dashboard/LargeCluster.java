@@ -1,0 +1,243 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.curves.StepMetrics;
+import org.steelworks.ops.jobs.curves.StepMetricsJson;
+import org.steelworks.ops.jobs.health.ActorView;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.node.status.WorkerView;
+
+/**
+ * What 125 nodes with 8 workers each say of themselves, and a scheduler of its 200 jobs. One worker is lost, one actor
+ * restarts, and {@link #WAITS} does not get on without a person.
+ */
+final class LargeCluster {
+    static final String WAITS = "sft-0107";
+    /** Its run has the first 512 workers. */
+    static final String LARGEST = "pretrain-0101";
+
+    private static final int NODES = 125;
+    private static final int SLOTS = 8;
+    private static final int JOBS = 200;
+    private static final long HOUR = 3_600_000;
+    private static final String[] KINDS = {"pretrain", "sft", "dpo", "grpo", "eval", "prepare", "pipeline"};
+    private static final String[] ROLES = {
+        "worker supervisor",
+        "run coordinator",
+        "feeder",
+        "board post",
+        "gradient mixer",
+        "block server",
+        "checkpoint keeper",
+        "data node",
+        "actor health",
+        "shard reader"
+    };
+    private static final String[] QUEUED = {
+        "needs 64 workers, 12 of 1000 are free",
+        "waits behind job pretrain-0121 (priority 5)",
+        "waits for another run of the token 'students', which may have 8 workers at once",
+        "waits for a run to end: 20 may run at once"
+    };
+    private static final String[] FAILED = {
+        "the loss is not finite at step 4711, three times in a row: lower train.lr",
+        "its folder /data/runs/old is not on the control node that goes on with it: keep runs on storage that all"
+                + " control nodes see under the same path (steel.jobs.dir), then resume the job",
+        "<b>model.json</b>: hidden_size 1000 is not a multiple of heads 16"
+    };
+
+    private final Consumer<StatusBoard.Command> board;
+    private final String dir;
+    private final long now = System.currentTimeMillis();
+
+    /** {@code dir} is where the folders of its jobs would be. */
+    LargeCluster(Consumer<StatusBoard.Command> board, String dir) {
+        this.board = board;
+        this.dir = dir;
+    }
+
+    private static String node(int number) {
+        return String.format(Locale.ROOT, "node-%03d", number);
+    }
+
+    /** The 40,000 steps that the largest run has behind it. */
+    void writeMetrics() throws IOException {
+        Path run = Files.createDirectories(Path.of(dir, LARGEST));
+        try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
+            for (int step = 1; step <= 40_000; step++) {
+                double loss = 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7);
+                StepMetrics metrics = new StepMetrics(
+                        step, loss, 1.4, 3e-4, 1 << 20, (long) step << 20, 1, 1_048_576, 0.4, 512, 7, null, null);
+                out.write(StepMetricsJson.object(metrics) + "\n");
+            }
+        }
+    }
+
+    /** What nodes read of their machines, at the time of the board's clock. */
+    void readMachines() {
+        for (int node = 1; node <= NODES; node++) {
+            figures(node);
+        }
+    }
+
+    /** Everything else there is, once. */
+    void tellAll() {
+        List<ClusterView.Member> members = new ArrayList<>();
+        for (int node = 1; node <= NODES; node++) {
+            List<String> roles = node <= 3 ? List.of("control", "data", "gpu") : List.of("gpu");
+            members.add(
+                    new ClusterView.Member("pekko://steel@10.0.0." + node + ":7601", node(node), roles, "up", true));
+        }
+        board.accept(new StatusBoard.MembersChanged(new ClusterView(members)));
+        for (int node = 1; node <= NODES; node++) {
+            actors(node);
+        }
+        for (int number = 1; number <= JOBS; number++) {
+            board.accept(new StatusBoard.JobChanged(job(number, 0)));
+        }
+        step(1);
+        for (int i = 300; i > 0; i--) {
+            boolean recovered = i % 50 == 0;
+            board.accept(new StatusBoard.RunHappened(new RunEvent(
+                    now - i * 20_000L,
+                    LARGEST,
+                    recovered ? "recovered" : i % 50 == 1 ? "lost" : "checkpoint",
+                    7L,
+                    i % 50 == 1 ? "node-040/w2" : null,
+                    40_000L - i,
+                    i % 50 == 1 ? ReasonCode.PROCESS_KILLED.of() : Reason.NONE,
+                    recovered ? 1.25 : null)));
+        }
+    }
+
+    /** All workers have made a step, and their runs with them. */
+    void step(long step) {
+        for (int node = 1; node <= NODES; node++) {
+            for (int slot = 0; slot < SLOTS; slot++) {
+                board.accept(new StatusBoard.WorkerChanged(worker(node, slot, step, node == 97 && slot == 3)));
+            }
+        }
+        for (int number = 101; number <= 106; number++) {
+            board.accept(new StatusBoard.JobChanged(job(number, step)));
+        }
+    }
+
+    /** One more worker's process has ended, until the next step. */
+    void lose(int node, int slot) {
+        board.accept(new StatusBoard.WorkerChanged(worker(node, slot, 0, true)));
+    }
+
+    private WorkerView worker(int node, int slot, long step, boolean lost) {
+        String id = node(node) + "/w" + slot;
+        boolean idle = node > 120;
+        return new WorkerView(
+                id,
+                node(node),
+                lost ? 0 : 4000 + slot,
+                "cuda:" + slot,
+                idle ? null : node <= 64 ? LARGEST : node <= 110 ? "pretrain-0102" : "sft-0103",
+                lost ? WorkerView.State.LOST : idle ? WorkerView.State.IDLE : WorkerView.State.RUNNING,
+                idle || lost ? 0 : 40_000 + step,
+                idle || lost ? 0 : 7,
+                lost ? 1 : 0,
+                lost ? ReasonCode.PROCESS_KILLED.of() : null,
+                now - HOUR,
+                idle ? now : now + step);
+    }
+
+    private void figures(int node) {
+        List<NodeFigures.Device> devices = new ArrayList<>();
+        for (int slot = 0; slot < SLOTS; slot++) {
+            devices.add(new NodeFigures.Device("cuda:" + slot, 0.9 + slot / 100.0, 80L << 30, 70L << 30));
+        }
+        board.accept(new StatusBoard.NodeRead(new NodeFigures(
+                node(node),
+                System.currentTimeMillis(),
+                3,
+                96,
+                0.31,
+                1L << 40,
+                1L << 39,
+                List.of(new NodeFigures.Disk("/data", false, 8_000_000_000_000L, 5_000_000_000_000L)),
+                devices,
+                "0.1.0",
+                "3f2a91bc",
+                0)));
+    }
+
+    private void actors(int node) {
+        for (int i = 0; i < ROLES.length; i++) {
+            String path = "/user/" + ROLES[i].replace(' ', '-');
+            boolean restarts = ROLES[i].equals("run coordinator") && node == 98;
+            board.accept(new StatusBoard.ActorChanged(new ActorView(
+                    path,
+                    ROLES[i],
+                    node(node),
+                    restarts ? ActorView.State.RESTARTING : ActorView.State.RUNNING,
+                    (node * 7 + i) % 5,
+                    restarts ? 2 : 0,
+                    now,
+                    restarts ? "journal timed out" : null)));
+        }
+    }
+
+    /** 1 to 100 have ended, 101 to 120 run, the others wait. */
+    private JobView job(int number, long step) {
+        String kind = number <= 102 && number > 100 ? "pretrain" : KINDS[number % KINDS.length];
+        String id = String.format(Locale.ROOT, "%s-%04d", number == 103 || number == 107 ? "sft" : kind, number);
+        kind = id.substring(0, id.indexOf('-'));
+        JobState state;
+        String reason = "";
+        if (number <= 100) {
+            state = number % 10 == 3 ? JobState.FAILED : number % 10 == 6 ? JobState.STOPPED : JobState.SUCCEEDED;
+            reason = state == JobState.FAILED
+                    ? FAILED[number / 10 % FAILED.length]
+                    : state == JobState.STOPPED ? "stopped on request" : "";
+        } else if (number <= 120) {
+            state = number == 107 ? JobState.STARTING : JobState.RUNNING;
+            reason = number == 107 ? "waits for workers: 6 of the cluster's 1000 slots are ready, it needs 8" : "";
+        } else {
+            state = JobState.QUEUED;
+            reason = QUEUED[number % QUEUED.length];
+        }
+        boolean runs = state == JobState.RUNNING;
+        boolean trains = !List.of("eval", "prepare", "pipeline").contains(kind);
+        // what ended more than a day ago needs nobody any more
+        long changed = number <= 100 ? now - (148 - number) * HOUR : now - (201 - number) * 60_000L;
+        return new JobView(
+                new JobId(id),
+                "study " + number + " of the " + kind + " team",
+                kind,
+                state,
+                reason,
+                number % 6,
+                state == JobState.QUEUED || number == 107 ? 0 : trains ? 40_000 + step : 12,
+                trains ? 100_000 : 40,
+                runs && trains ? 2.0 + number / 1000.0 : null,
+                runs && trains ? 1_000_000.0 + number : null,
+                runs ? 7 : 0,
+                number == 101 ? 512 : runs && trains ? 8 : 0,
+                dir + "/" + id,
+                changed - HOUR,
+                changed,
+                runs && kind.equals("prepare")
+                        ? new JobView.Cleaning(5_000_000_000L, 40_000_000_000L, 900_000, 610_000, 3, 5400.0)
+                        : null,
+                null);
+    }
+}

@@ -1,0 +1,226 @@
+package org.steelworks.ops.node.dashboard;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Dialog;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.LocatorAssertions;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.ops.browser.TestBrowser;
+import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.node.status.StatusBoard;
+
+/** The pages of 1,000 workers, 1,250 actors and 200 jobs, in a real browser. */
+@Timeout(180)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class LargeClusterTest {
+    private static final Path PICTURES = Path.of("target", "pictures");
+    /** What we promise; about half of it is used on two cores that have nothing else to do. */
+    private static final double PAINTED_WITHIN_MS = 1_000;
+    /** Server, browser and other tests share two cores: a page that is slow is slow each time, a busy machine is not. */
+    private static final int OPENINGS = 5;
+
+    private static final int MAX_BYTES = 300 * 1024;
+    private static final int MAX_ROWS = 25;
+    /** A lost worker shows within two seconds, whatever else changes. */
+    private static final double SHOWN_WITHIN_MS = 2_000;
+
+    private static final double BUSY_MS = 20_000;
+    private static final LocatorAssertions.ContainsTextOptions PATIENT =
+            new LocatorAssertions.ContainsTextOptions().setTimeout(BUSY_MS);
+
+    /** Late at first, so that the job that waits has waited for minutes when the tests begin. */
+    private static final class LateClock extends Clock {
+        private volatile Duration late = Duration.ofMinutes(5);
+
+        @Override
+        public Instant instant() {
+            return Instant.now().minus(late);
+        }
+
+        @Override
+        public ZoneId getZone() {
+            return ZoneOffset.UTC;
+        }
+
+        @Override
+        public Clock withZone(ZoneId zone) {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    private TestBrowser browser;
+    private RunningServer server;
+    private LargeCluster cluster;
+    private Page page;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws Exception {
+        browser = new TestBrowser();
+        LateClock clock = new LateClock();
+        server = new RunningServer(folder, clock);
+        cluster = new LargeCluster(server.board::tell, folder.toString());
+        cluster.writeMetrics();
+        cluster.tellAll();
+        StatusBoard.source(server.board, server.system())
+                .snapshot()
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS);
+        clock.late = Duration.ZERO;
+        cluster.readMachines();
+        cluster.step(2);
+        page = browser.visit("en-GB", 1280, 900).page();
+        page.onDialog(Dialog::dismiss);
+        page.navigate(server.url() + "/ui/login");
+        page.fill("#token", server.admin);
+        page.click("button[type=submit]");
+        page.waitForURL(server.url() + "/");
+        // the scheduler speaks every 5 s; until then the board takes it for silent
+        assertThat(page.locator("#attention .alarm"))
+                .hasCount(1, new LocatorAssertions.HasCountOptions().setTimeout(20_000));
+    }
+
+    @AfterAll
+    void stop() {
+        server.close();
+        browser.close();
+    }
+
+    private void open(String path) {
+        page.navigate(server.url() + path);
+        assertThat(page.locator("#link.on")).isVisible();
+    }
+
+    private double paintedMs() {
+        String paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime";
+        // asked again from here: the page's own rules keep anybody from waiting for a text of code within it
+        Object painted = Awaitility.await().pollInSameThread().until(() -> page.evaluate(paint), Objects::nonNull);
+        return ((Number) painted).doubleValue();
+    }
+
+    private void picture(String name) {
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(PICTURES.resolve("large-" + name + ".png"))
+                .setFullPage(true));
+    }
+
+    private Locator row(String section, int number) {
+        return page.locator("#" + section + " tbody tr").nth(number);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST, "/ui/runs/" + LargeCluster.WAITS})
+    void shouldPaintWithinASecondWithTheOneThingThatNeedsAPersonOnTopAndNoTableWithoutPages(String path) {
+        List<Double> painted = new ArrayList<>();
+        do {
+            open(path);
+            painted.add(paintedMs());
+        } while (painted.get(painted.size() - 1) >= PAINTED_WITHIN_MS && painted.size() < OPENINGS);
+
+        assertThat(painted).as("first paints, ms").last().satisfies(ms -> assertThat(ms)
+                .isLessThan(PAINTED_WITHIN_MS));
+        assertThat(((Number) page.evaluate("performance.getEntriesByType('navigation')[0].decodedBodySize")).intValue())
+                .isLessThan(MAX_BYTES);
+        for (Locator table : page.locator("main tbody:visible").all()) {
+            assertThat(table.locator("tr").count()).isLessThanOrEqualTo(MAX_ROWS);
+        }
+        String name = path.replaceAll("\\W+", "-");
+        picture("at" + name);
+        page.setViewportSize(390, 844);
+        picture("at" + name + "-phone");
+        assertThat(((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
+                .isLessThanOrEqualTo(390);
+        if (!path.endsWith(LargeCluster.LARGEST)) {
+            assertThat(page.locator(".alarm:visible")).hasCount(1);
+            Locator alarm = page.locator(".alarm:visible");
+            assertThat(alarm).containsText("Job sft-0107 does not get on");
+            assertThat(alarm).containsText("6 of the cluster's 1000 slots are ready, it needs 8");
+            assertThat(alarm.boundingBox().y + alarm.boundingBox().height).isLessThan(844);
+        }
+        page.setViewportSize(1280, 900);
+    }
+
+    @Test
+    void shouldShowWhatNeedsALookFirstAndLeadToAllOthers() {
+        open("/");
+        assertThat(page.locator("#tiles")).containsText("959 / 1\u202f000");
+        assertThat(row("workers", 0)).containsText("node-097/w3");
+        page.getByText("All 1\u202f000 workers").click();
+        page.waitForURL(server.url() + "/ui/cluster#workers");
+
+        assertThat(row("workers", 0)).containsText("process 4243 was killed (signal 9)");
+        assertThat(row("actors", 0)).containsText("journal timed out");
+        assertThat(page.locator("#workers .pages")).containsText("page 1 of 40, 1\u202f000 in all");
+        assertThat(page.locator("#actors .pages")).containsText("page 1 of 50, 1\u202f250 in all");
+        page.locator("#members .pages a").click();
+        assertThat(page.locator("#members .pages")).containsText("page 2 of 5, 125 in all");
+        assertThat(row("members", 0)).containsText("node-026");
+        page.locator("#workers .pages a").click();
+        assertThat(page.locator("#workers .pages")).containsText("page 2 of 40");
+        assertThat(page.locator("#members .pages")).containsText("page 2 of 5");
+
+        page.fill("input[name=q]", "NODE-077");
+        page.keyboard().press("Enter");
+        assertThat(page.locator("#members tbody tr")).hasCount(1);
+        assertThat(page.locator("#workers tbody tr")).hasCount(8);
+        assertThat(page.locator("#actors tbody tr")).hasCount(10);
+
+        open("/?state=failed");
+        assertThat(page.locator("#jobs tbody tr")).hasCount(10);
+        assertThat(page.locator("#jobs")).containsText("<b>model.json</b>: hidden_size 1000");
+    }
+
+    @Test
+    void shouldStayUsableWhileAllWorkersStep() {
+        open("/ui/cluster?workers=2");
+        Locator step = row("workers", 3).locator("td.n").nth(1);
+        Locator button = row("workers", 3).locator("button");
+        button.scrollIntoViewIfNeeded();
+        String worker = row("workers", 3).locator("th").innerText();
+        List<String> asked = new ArrayList<>();
+        page.onDialog(dialog -> asked.add(dialog.message()));
+        button.hover();
+        page.mouse().down();
+        cluster.step(77);
+        assertThat(step).hasText("40\u202f077", new LocatorAssertions.HasTextOptions().setTimeout(BUSY_MS));
+        page.mouse().up();
+        assertThat(asked).singleElement().satisfies(question -> assertThat(question)
+                .contains(worker));
+
+        for (int next = 78; next < 98; next++) {
+            cluster.step(next);
+        }
+        List<Double> shown = new ArrayList<>();
+        do {
+            long lostNs = System.nanoTime();
+            cluster.lose(50, 5);
+            assertThat(page.locator(".contents")).containsText("2 to look at", PATIENT);
+            shown.add((System.nanoTime() - lostNs) / 1e6);
+            cluster.step(98);
+            assertThat(page.locator(".contents")).not().containsText("2 to look at", PATIENT);
+        } while (shown.get(shown.size() - 1) >= SHOWN_WITHIN_MS && shown.size() < OPENINGS);
+        assertThat(shown).as("lost workers shown after, ms").last().satisfies(ms -> assertThat(ms)
+                .isLessThan(SHOWN_WITHIN_MS));
+        assertThat(page.locator("#link.on")).isVisible();
+    }
+}

@@ -1,0 +1,148 @@
+package org.steelworks.ops.node.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.RunCommand;
+
+/** Changes of data whose shards take long to be read. */
+@Timeout(60)
+class DataRoutesTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String DATA = "/api/v1/jobs/pretrain-0001/data";
+    private static final JobAnswer ADDED = new JobAnswer.DataAdded(new JobId("pretrain-0001"), 0, 3, 40);
+    private static final JobAnswer REFUSED = new JobAnswer.Refused(JobAnswer.Cause.DATA_REFUSED, "it is 坏", "Pack");
+
+    @TempDir
+    Path folder;
+
+    private RunningServer server;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new RunningServer(folder);
+        server.post(
+                "/api/v1/jobs",
+                JSON.writeValueAsString(JSON.createObjectNode()
+                        .put("recipe", RunningServer.RECIPE)
+                        .put("folder", folder.toString())));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(1));
+        server.nextRun();
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private CompletableFuture<HttpResponse<String>> add(String prefer) {
+        HttpRequest.Builder request = server.request(DATA)
+                .header("Authorization", "Bearer " + server.admin)
+                .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/数据/more\"]}"));
+        if (prefer != null) {
+            request.header("Prefer", prefer);
+        }
+        return server.client().sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private RunCommand.AddData asked() throws InterruptedException {
+        return (RunCommand.AddData) server.commands.poll(20, TimeUnit.SECONDS);
+    }
+
+    private static JsonNode json(HttpResponse<String> response) throws IOException {
+        return JSON.readTree(response.body());
+    }
+
+    @Test
+    void shouldTellAtOnceWhereToAskForTheEnd() throws Exception {
+        HttpResponse<String> begun = add("respond-async").get(20, TimeUnit.SECONDS);
+        assertThat(begun.statusCode()).isEqualTo(202);
+        assertThat(json(begun).path("state").asText()).isEqualTo("working");
+        String place = begun.headers().firstValue("Location").orElseThrow();
+        assertThat(json(server.get(place)).path("state").asText()).isEqualTo("working");
+
+        RunCommand.AddData asked = asked();
+        assertThat(asked.paths()).containsExactly("/数据/more");
+        asked.replyTo().tell(ADDED);
+        JsonNode done =
+                server.until(place, change -> !change.path("state").asText().equals("working"));
+        assertThat(done.at("/result/shards").asInt()).isEqualTo(3);
+        assertThat(done.at("/result/blocks").asInt()).isEqualTo(40);
+
+        CompletableFuture<HttpResponse<String>> waits = add("respond-async, wait=20");
+        asked().replyTo().tell(ADDED);
+        assertThat(json(waits.get(20, TimeUnit.SECONDS)).path("shards").asInt())
+                .as("ended while it waited")
+                .isEqualTo(3);
+    }
+
+    @Test
+    void shouldKeepARefusalForWhoAsksForIt() throws Exception {
+        HttpResponse<String> begun = add("respond-async").get(20, TimeUnit.SECONDS);
+        asked().replyTo().tell(REFUSED);
+
+        JsonNode end = server.until(
+                begun.headers().firstValue("Location").orElseThrow(),
+                change -> !change.path("state").asText().equals("working"));
+
+        assertThat(end.path("state").asText()).isEqualTo("refused");
+        assertThat(end.at("/problem/detail").asText()).isEqualTo("it is 坏");
+        assertThat(end.at("/problem/code").asText()).isEqualTo("STEEL-2009");
+        assertThat(server.get("/api/v1/jobs/pretrain-0001/changes/none").statusCode())
+                .isEqualTo(404);
+    }
+
+    @Test
+    void shouldAnswerOthersAsEverHoweverLongItTakes() throws Exception {
+        CompletableFuture<HttpResponse<String>> quick = add(null);
+        asked().replyTo().tell(REFUSED);
+        assertThat(quick.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(422);
+
+        CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
+                .sendAsync(
+                        server.request(DATA)
+                                .header("Authorization", "Bearer " + server.admin)
+                                .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofInputStream());
+        RunCommand.AddData asked = asked();
+        HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
+        assertThat(head.statusCode()).as("told before the end").isEqualTo(202);
+        asked.replyTo().tell(ADDED);
+        assertThat(JSON.readTree(head.body()).path("shards").asInt()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldBreakOffWhereARefusalComesLate() throws Exception {
+        CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
+                .sendAsync(
+                        server.request(DATA)
+                                .header("Authorization", "Bearer " + server.admin)
+                                .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofInputStream());
+        RunCommand.AddData asked = asked();
+        HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
+        asked.replyTo().tell(REFUSED);
+
+        assertThatThrownBy(() -> head.body().readAllBytes()).isInstanceOf(IOException.class);
+        JsonNode change = json(server.get(head.headers().firstValue("Location").orElseThrow()));
+        assertThat(change.path("state").asText()).isEqualTo("refused");
+    }
+}

@@ -1,0 +1,138 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.networknt.schema.JsonSchema;
+import com.networknt.schema.JsonSchemaFactory;
+import com.networknt.schema.SchemaLocation;
+import com.networknt.schema.SchemaValidatorsConfig;
+import com.networknt.schema.SpecVersion;
+import com.networknt.schema.oas.OpenApi31;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Checks responses against an OpenAPI document: status, media type and JSON body. The published schemas are open, so that
+ * clients accept fields that are added later. Here they are closed, so an undocumented field is a violation.
+ */
+public final class OpenApiContract {
+    /** The cluster's API. */
+    public static final OpenApiContract CLUSTER = new OpenApiContract("/org/steelworks/ops/node/http/openapi.json");
+
+    private static final String LOCATION = "urn:steelworks:openapi";
+
+    private final ObjectMapper json = new ObjectMapper();
+    private final Map<String, JsonSchema> schemas = new ConcurrentHashMap<>();
+    private final JsonNode document;
+    private final JsonSchemaFactory factory;
+
+    public OpenApiContract(String resource) {
+        try (InputStream in = OpenApiContract.class.getResourceAsStream(resource)) {
+            document = json.readTree(in);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        JsonNode closed = document.deepCopy();
+        close(closed);
+        factory = JsonSchemaFactory.getInstance(
+                SpecVersion.VersionFlag.V202012, builder -> builder.metaSchema(OpenApi31.getInstance())
+                        .defaultMetaSchemaIri(OpenApi31.getInstance().getIri())
+                        .schemaLoaders(loaders -> loaders.schemas(Map.of(LOCATION, closed.toString()))));
+    }
+
+    /** Closes every use of a named schema, except as the base of another schema. */
+    private static void close(JsonNode node) {
+        if (node.path("$ref").asText().startsWith("#/components/schemas/")) {
+            ((ObjectNode) node).put("unevaluatedProperties", false);
+        }
+        for (JsonNode child : node) {
+            if (!child.equals(node.get("allOf"))) {
+                close(child);
+            }
+        }
+    }
+
+    /** The document as it is published. */
+    public JsonNode document() {
+        return document;
+    }
+
+    /**
+     * The ways in which a response differs from the document. A request that matches no operation must get 404 or 405.
+     *
+     * @param body null for a streamed body, which is not checked
+     */
+    public List<String> violations(String method, String path, int status, String mediaType, String body) {
+        String verb = method.equals("HEAD") ? "get" : method.toLowerCase(Locale.ROOT);
+        String operation = document.path("paths").properties().stream()
+                .filter(item -> item.getValue().has(verb) && new PathTemplate(item.getKey()).match(path) != null)
+                .map(item -> "/paths/" + escaped(item.getKey()) + "/" + verb)
+                .findFirst()
+                .orElse(null);
+        List<String> found;
+        if (operation == null) {
+            found = status == 404 || status == 405 ? List.of() : List.of("the operation is not documented");
+        } else {
+            String exact = operation + "/responses/" + status;
+            String range = operation + "/responses/" + status / 100 + "XX";
+            found = violations(document.at(exact).isMissingNode() ? range : exact, mediaType, body);
+        }
+        return found.stream()
+                .map(violation -> method + " " + path + " " + status + ": " + violation)
+                .toList();
+    }
+
+    private List<String> violations(String pointer, String mediaType, String body) {
+        JsonNode response = document.at(pointer);
+        if (response.isMissingNode()) {
+            return List.of("the status is not documented");
+        }
+        if (response.has("$ref")) {
+            return violations(response.get("$ref").asText().substring(1), mediaType, body);
+        }
+        if (!response.has("content") && "".equals(body)) {
+            return List.of();
+        }
+        if (!response.path("content").has(mediaType)) {
+            return List.of("the media type " + mediaType + " is not documented");
+        }
+        String content = pointer + "/content/" + escaped(mediaType);
+        if (body != null && document.at(content).has("x-event")) {
+            return body.lines()
+                    .filter(line -> line.startsWith("data: {"))
+                    .flatMap(line -> violations(content + "/x-event", line.substring("data: ".length())).stream())
+                    .toList();
+        }
+        return body == null || !mediaType.endsWith("json") ? List.of() : violations(content + "/schema", body);
+    }
+
+    /** The ways in which a JSON text differs from the schema at a JSON pointer. */
+    private List<String> violations(String pointer, String body) {
+        try {
+            return schemas.computeIfAbsent(pointer, this::schema).validate(json.readTree(body)).stream()
+                    .map(Object::toString)
+                    .toList();
+        } catch (IOException e) {
+            return List.of("the body is not JSON: " + e.getMessage());
+        }
+    }
+
+    private JsonSchema schema(String pointer) {
+        return factory.getSchema(
+                SchemaLocation.of(LOCATION + "#" + pointer),
+                SchemaValidatorsConfig.builder()
+                        .formatAssertionsEnabled(true)
+                        .locale(Locale.ENGLISH)
+                        .build());
+    }
+
+    private static String escaped(String key) {
+        return key.replace("/", "~1");
+    }
+}

@@ -1,0 +1,320 @@
+package org.steelworks.ops.node.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.ops.node.http.ConfinedServer.JSON;
+import static org.steelworks.ops.node.http.ConfinedServer.MARKER;
+import static org.steelworks.ops.node.http.ConfinedServer.write;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.InputStream;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.recipe.RecipeSchema;
+import org.steelworks.ops.node.http.ConfinedServer.Answer;
+
+/** Every role on every route, and on every recipe key that names a path or a program. A new route or key needs a line here. */
+@Timeout(120)
+class RoleTableTest {
+    /** The lowest role that may use each route. */
+    private static final String ROUTES =
+            """
+            anyone    GET /api/v1/openapi.json
+            anyone    GET /healthz
+            anyone    GET /readyz
+            anyone    GET /ui/login
+            anyone    POST /ui/login
+            anyone    GET /ui/steel.css
+            anyone    GET /ui/steel.js
+            anyone    GET /ui/icon.svg
+            viewer    GET /
+            viewer    GET /ui/cluster
+            viewer    GET /ui/runs/{id}
+            viewer    GET /ui/runs/{id}/compare
+            viewer    GET /metrics
+            viewer    GET /api/v1/status
+            viewer    GET /api/v1/actors
+            viewer    GET /api/v1/events
+            viewer    GET /api/v1/jobs
+            viewer    GET /api/v1/jobs/{id}
+            viewer    GET /api/v1/jobs/{id}/logs
+            viewer    GET /api/v1/jobs/{id}/metrics
+            viewer    GET /api/v1/jobs/{id}/events
+            viewer    GET /api/v1/jobs/{id}/changes/{change}
+            submitter POST /api/v1/jobs
+            submitter GET /api/v1/jobs/{id}/download
+            submitter GET /ui/runs/{id}/download
+            operator  DELETE /api/v1/jobs/{id}
+            operator  POST /api/v1/jobs/{id}/stop
+            operator  POST /api/v1/jobs/{id}/resume
+            operator  POST /api/v1/jobs/{id}/priority
+            operator  POST /api/v1/jobs/{id}/scale
+            operator  POST /api/v1/jobs/{id}/data
+            operator  POST /api/v1/jobs/{id}/mixture
+            operator  POST /api/v1/workers/{worker}/restart
+            operator  POST /api/v1/nodes/{node}/drain
+            operator  POST /api/v1/nodes/{node}/dismiss
+            submitter GET /api/v1/uploads
+            submitter POST /api/v1/uploads
+            submitter GET /api/v1/uploads/in-place
+            submitter PUT /api/v1/uploads/{id}/files/{hash}
+            submitter DELETE /api/v1/uploads/{id}
+            admin     GET /api/v1/tokens
+            admin     POST /api/v1/tokens
+            admin     DELETE /api/v1/tokens/{id}
+            """;
+
+    /** Keys that take any text, and name neither a path nor a program. */
+    private static final Set<String> PLAIN_TEXT = Set.of("data.system", "train.optimizer.no_decay", "eval.tasks");
+
+    private enum Use {
+        READS_FOLDER,
+        READS_FILE,
+        WRITES,
+        RUNS
+    }
+
+    /** @param shape the key's value in JSON, with {@code %s} for the path or the command */
+    private record Key(String kind, String name, Use use, String shape) {
+        Key(String kind, String name, Use use) {
+            this(kind, name, use, "%s");
+        }
+    }
+
+    private static final String SOURCES = "[{\"path\": %s}]";
+    private static final List<Key> KEYS = List.of(
+            new Key("pipeline", "stages", Use.READS_FILE, "[%s]"),
+            new Key("pretrain", "model.config", Use.READS_FILE),
+            new Key("pretrain", "model.init", Use.READS_FOLDER),
+            new Key("pretrain", "model.tokenizer", Use.READS_FOLDER),
+            new Key("pretrain", "data.train", Use.READS_FOLDER, SOURCES),
+            new Key("pretrain", "data.validation", Use.READS_FOLDER, SOURCES),
+            new Key("pretrain", "checkpoint.dir", Use.WRITES),
+            new Key("sft", "model.init", Use.READS_FOLDER),
+            new Key("sft", "model.tokenizer", Use.READS_FOLDER),
+            new Key("sft", "data.train", Use.READS_FILE, SOURCES),
+            new Key("sft", "data.validation", Use.READS_FOLDER, SOURCES),
+            new Key("dpo", "dpo.reference", Use.READS_FOLDER),
+            new Key("grpo", "grpo.reward.command", Use.RUNS),
+            new Key("prepare", "prepare.in", Use.READS_FOLDER, "[%s]"),
+            new Key("prepare", "prepare.recipe", Use.READS_FILE),
+            new Key("prepare", "prepare.out", Use.WRITES),
+            new Key("eval", "eval.model", Use.READS_FOLDER),
+            new Key("eval", "eval.tokenizer", Use.READS_FOLDER),
+            new Key("eval", "eval.data", Use.READS_FOLDER),
+            new Key("verify", "verify.run", Use.READS_FOLDER),
+            new Key("verify", "verify.checkpoints", Use.READS_FOLDER));
+
+    private static ConfinedServer cluster;
+    private static Path run;
+    private static final AtomicInteger FOLDERS = new AtomicInteger();
+
+    @BeforeAll
+    static void start(@TempDir Path temp) throws Exception {
+        cluster = new ConfinedServer(temp);
+        run = write(cluster.scratch.resolve("run/recipe.resolved.yaml"), cluster.sft(cluster.root.resolve("model")))
+                .getParent();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void shouldLetEachRoleUseItsRoutesAndNoOthers() throws Exception {
+        Map<String, String> lowest = new TreeMap<>();
+        ROUTES.lines().map(line -> line.split(" +", 2)).forEach(line -> lowest.put(line[1], line[0]));
+        assertThat(cluster.server.router.endpoints())
+                .extracting(endpoint -> endpoint.method() + " " + endpoint.template())
+                .as("every route needs a line in ROUTES")
+                .containsExactlyInAnyOrderElementsOf(lowest.keySet());
+
+        List<String> order = List.of("anyone", "viewer", "submitter", "operator", "admin");
+        for (var route : lowest.entrySet()) {
+            if (route.getValue().equals("anyone")) {
+                // the login form refuses its own empty body
+                assertThat(status(route.getKey(), null))
+                        .as(route.getKey())
+                        .isIn(route.getKey().startsWith("GET") ? List.of(200, 503) : List.of(400, 401));
+                continue;
+            }
+            // pages redirect to the login form
+            assertThat(status(route.getKey(), null)).as(route.getKey()).isIn(401, 303);
+            for (Role role : Role.values()) {
+                boolean allowed = order.indexOf(role.word()) >= order.indexOf(route.getValue());
+                assertThat(status(route.getKey(), cluster.token(role)))
+                        .as(role + " " + route.getKey())
+                        .isIn(allowed ? List.of(200, 400, 404) : List.of(403));
+            }
+        }
+    }
+
+    private static int status(String route, String token) throws Exception {
+        String[] parts = route.split(" ", 2);
+        HttpRequest.Builder request = cluster.server
+                .request(parts[1].replace("{worker}", "none/w0").replaceAll("\\{[a-z]+}", "none"))
+                .method(parts[0], HttpRequest.BodyPublishers.noBody());
+        if (token != null) {
+            request.header("Authorization", "Bearer " + token);
+        }
+        HttpResponse<InputStream> response =
+                cluster.server.client().send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+        // a stream of events never ends
+        response.body().close();
+        return response.statusCode();
+    }
+
+    @Test
+    void shouldListEveryKeyThatTakesFreeText() throws Exception {
+        Set<String> free = new TreeSet<>();
+        addFreeText("", JSON.readTree(RecipeSchema.json()), free);
+        assertThat(free)
+                .as("every key that takes free text needs a line in KEYS or in PLAIN_TEXT")
+                .isEqualTo(new TreeSet<>(Stream.concat(KEYS.stream().map(Key::name), PLAIN_TEXT.stream())
+                        .toList()));
+    }
+
+    private static void addFreeText(String prefix, JsonNode section, Set<String> free) {
+        section.path("properties").fields().forEachRemaining(key -> {
+            if (key.getValue().has("properties") && !key.getValue().has("description")) {
+                addFreeText(prefix + key.getKey() + ".", key.getValue(), free);
+            } else if (key.getValue().findValues("type").toString().contains("\"string\"")) {
+                free.add(prefix + key.getKey());
+            }
+        });
+    }
+
+    static List<Key> keys() {
+        return KEYS;
+    }
+
+    @ParameterizedTest
+    @MethodSource("keys")
+    void shouldConfineAKeyForEveryRoleBelowAdmin(Key key) throws Exception {
+        for (Role role : List.of(Role.SUBMITTER, Role.OPERATOR)) {
+            submit(role, key, true).is(202);
+            String setting =
+                    switch (key.use()) {
+                        case READS_FILE, READS_FOLDER -> "read-roots";
+                        case WRITES -> "write-roots";
+                        case RUNS -> "reward-commands";
+                    };
+            assertThat(submit(role, key, false).forbidden(setting).text("detail"))
+                    .startsWith(key.name());
+        }
+        submit(Role.VIEWER, key, true).is(403);
+        submit(Role.ADMIN, key, false).is(202);
+    }
+
+    @ParameterizedTest
+    @MethodSource("keys")
+    void shouldConfineAKeyInTheStagesOfAPipeline(Key key) throws Exception {
+        if (Set.of("pipeline", "prepare", "verify").contains(key.kind())) {
+            String nested = "kind: pipeline\nstages: [" + recipe(key, value(key, cluster.outside)) + "]";
+            cluster.submit(cluster.token(Role.SUBMITTER), nested).is(422).quotesNothing();
+            return;
+        }
+        String stage = recipe(key, value(key, cluster.outside));
+        for (Object given : List.of(stage, write(cluster.root.resolve("stage.yaml"), stage))) {
+            Answer answer = cluster.submit(cluster.token(Role.SUBMITTER), "kind: pipeline\nstages: [" + given + "]");
+            assertThat(answer.is(403).text("detail")).startsWith("stages.1." + key.name());
+        }
+    }
+
+    static Stream<Key> readingKeys() {
+        return KEYS.stream().filter(key -> key.use() == Use.READS_FILE || key.use() == Use.READS_FOLDER);
+    }
+
+    @ParameterizedTest
+    @MethodSource("readingKeys")
+    void shouldResolveLinksAndNotRevealWhatExists(Key key) throws Exception {
+        Path links = Files.createDirectories(cluster.scratch.resolve("links-" + FOLDERS.incrementAndGet()));
+        Path target = cluster.outside.resolve("target-" + FOLDERS.get());
+        Path link = Files.createSymbolicLink(links.resolve("link"), links.relativize(target));
+        List<Path> paths =
+                List.of(target, cluster.root.resolve("../outside").resolve(target.getFileName()), link, links);
+
+        List<String> absent = refusals(key, paths);
+        write(key.use() == Use.READS_FILE ? target : target.resolve("config.json"), MARKER);
+        assertThat(refusals(key, paths)).isEqualTo(absent);
+    }
+
+    private static List<String> refusals(Key key, List<Path> paths) throws Exception {
+        List<String> details = new ArrayList<>();
+        for (Path path : paths) {
+            Answer answer = cluster.submit(cluster.token(Role.SUBMITTER), recipe(key, path.toString()));
+            details.add(answer.forbidden("read-roots").text("detail"));
+        }
+        return details;
+    }
+
+    private static Answer submit(Role role, Key key, boolean allowed) throws Exception {
+        Path dir = cluster.scratch.resolve("job-" + FOLDERS.incrementAndGet());
+        Path place = !allowed ? cluster.outside : key.use() == Use.WRITES ? dir : cluster.scratch;
+        return cluster.submit(cluster.token(role), recipe(key, value(key, place)), "dir", dir);
+    }
+
+    /** A valid value of the key, in a folder. */
+    private static Object value(Key key, Path place) throws Exception {
+        Path path = place.resolve(key.kind() + "-" + key.name());
+        String sft = cluster.sft(cluster.root.resolve("model"));
+        return switch (key.use()) {
+            case RUNS -> place.equals(cluster.outside) ? List.of("/usr/bin/env", "reward") : ConfinedServer.REWARD;
+            case WRITES -> path.toString();
+            case READS_FILE ->
+                write(path, key.name().equals("prepare.recipe") ? "process: [clean_email_mapper: {}]" : sft)
+                        .toString();
+            case READS_FOLDER ->
+                write(path.resolve(key.name().equals("verify.run") ? "recipe.resolved.yaml" : "config.json"), sft)
+                        .getParent()
+                        .toString();
+        };
+    }
+
+    /** A recipe, as JSON, in which everything but the key's value is allowed. */
+    private static String recipe(Key key, Object value) throws Exception {
+        String data = "'data': {'train': [{'path': 'MODEL'}], 'sequence_length': 8}, ";
+        String train = "'train': {'steps': 1, 'global_batch': 8}";
+        String rest =
+                switch (key.kind()) {
+                    case "pretrain" -> "'model': {'config': 'MODEL/config.json'}, " + data + train;
+                    case "sft", "dpo" -> "'model': {'init': 'MODEL'}, " + data + train;
+                    case "grpo" ->
+                        "'model': {'init': 'MODEL'}, 'data': {'train': [{'path': 'MODEL'}]}, " + train
+                                + ", 'grpo': {'prompt_tokens': 4, 'new_tokens': 4}";
+                    case "prepare" -> "'prepare': {'in': ['MODEL']}";
+                    case "eval" -> "'eval': {'model': 'MODEL', 'data': 'MODEL', 'tasks': ['humaneval']}";
+                    case "verify" -> "'verify': {'run': '" + run + "'}";
+                    default -> "";
+                };
+        ObjectNode recipe = (ObjectNode) JSON.readTree("{"
+                + rest.replace('\'', '"')
+                        .replace("MODEL", cluster.root.resolve("model").toString()) + "}");
+        recipe.put("kind", key.kind());
+        ObjectNode section = recipe;
+        List<String> parts = List.of(key.name().split("\\."));
+        for (String part : parts.subList(0, parts.size() - 1)) {
+            section = section.withObject("/" + part);
+        }
+        section.set(parts.get(parts.size() - 1), JSON.readTree(key.shape().formatted(JSON.writeValueAsString(value))));
+        return recipe + "\n";
+    }
+}

@@ -1,0 +1,240 @@
+package org.steelworks.ops.node.http;
+
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.stream.Materializer;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.JournalSchema;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.TestModels;
+import org.steelworks.ops.jobs.download.DownloadHost;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.upload.UploadCopies;
+import org.steelworks.ops.jobs.upload.UploadSettings;
+import org.steelworks.ops.jobs.upload.UploadStore;
+import org.steelworks.ops.jobs.upload.UploadUsers;
+import org.steelworks.ops.jobs.upload.Uploads;
+import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessSettings;
+import org.steelworks.ops.node.dashboard.Dashboard;
+import org.steelworks.ops.node.metrics.Meters;
+import org.steelworks.ops.node.status.StatusBoard;
+
+/**
+ * A whole HTTP server with job scheduler, journal and status board, whose runs are played by the test. Closing it fails if
+ * any API response, to whichever client, differed from {@code openapi.json}.
+ */
+public final class RunningServer implements AutoCloseable {
+    public static final String RECIPE =
+            """
+            kind: pretrain
+            model: {config: tiny.json}
+            data: {train: [{path: shards}], sequence_length: 64}
+            train: {steps: 200, global_batch: 8, micro_batch: 4}
+            """;
+
+    private static final ModelSpec MODEL = TestModels.small().build();
+
+    private final ActorTestKit kit;
+    private final HttpServer server;
+    private final CheckedResponses responses = new CheckedResponses();
+    private final HttpClient client = HttpClient.newHttpClient();
+    public final Path folder;
+    public final Tokens tokens;
+    public final String admin;
+    public final Router router;
+    public final Uploads uploads;
+    public final ActorRef<JobScheduler.Command> scheduler;
+    public final ActorRef<StatusBoard.Command> board;
+    /** What the runs were told. */
+    public final BlockingQueue<RunCommand> commands = new LinkedBlockingQueue<>();
+
+    /** What is found missing of the next recipes. */
+    volatile RecipeCheck.Found found = new RecipeCheck.Found(List.of(), List.of());
+
+    public final BlockingQueue<RunRequest> runs = new LinkedBlockingQueue<>();
+
+    public RunningServer(Path folder) throws Exception {
+        this(folder, Clock.systemUTC());
+    }
+
+    /** {@code boardClock} tells the status board how long things have been so. */
+    public RunningServer(Path folder, Clock boardClock) throws Exception {
+        this(folder, boardClock, ConfigFactory.empty(), HubSettings.ofProcess());
+    }
+
+    /** @param http settings below {@code steel.http} that differ from the usual ones */
+    RunningServer(Path folder, Map<String, String> http) throws Exception {
+        this(folder, ConfigFactory.parseMap(http).atPath("steel.http"), HubSettings.ofProcess());
+    }
+
+    /** @param settings those that differ from the usual ones */
+    public RunningServer(Path folder, Config settings, HubSettings hub) throws Exception {
+        this(folder, Clock.systemUTC(), settings, hub);
+    }
+
+    private RunningServer(Path folder, Clock boardClock, Config given, HubSettings hub) throws Exception {
+        this.folder = folder;
+        Files.writeString(folder.resolve("tiny.json"), "{}");
+        Config root = given.withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
+                .withFallback(ConfigFactory.load());
+        JobSettings jobs = JobSettings.from(root, folder);
+        JournalSchema.ensure(jobs.database());
+        kit = ActorTestKit.create("http", jobs.pekkoConfig().withFallback(root));
+        scheduler = kit.spawn(JobScheduler.create(
+                jobs,
+                new RecipeReader(path -> MODEL),
+                request -> Behaviors.setup(context -> {
+                    runs.add(request);
+                    return Behaviors.receiveMessage(command -> {
+                        commands.add(command);
+                        return Behaviors.same();
+                    });
+                }),
+                Clock.systemUTC()));
+        board = kit.spawn(StatusBoard.create(boardClock, "node-1", folder));
+        tokens = Tokens.open(folder, Clock.systemUTC(), new SecureRandom());
+        admin = Files.readString(tokens.tokenFile()).strip();
+        var state = StatusBoard.source(board, kit.system());
+        uploads = new Uploads(
+                new UploadStore(UploadSettings.from(root, jobs.dir()), Clock.systemUTC()),
+                new UploadUsers(kit.system(), scheduler),
+                UploadCopies.NONE);
+        RunCurves curves = new RunCurves();
+        List<Endpoint> endpoints = new ArrayList<>(new ApiRoutes(
+                        kit.system(),
+                        scheduler,
+                        state,
+                        new Meters(),
+                        curves,
+                        folder,
+                        tokens,
+                        (recipe, name, at, confined) -> found,
+                        new Access(AccessSettings.from(root, folder, jobs.dir()), hub),
+                        uploads)
+                .endpoints());
+        Dashboard dashboard = new Dashboard(kit.system(), state, curves, tokens, false);
+        endpoints.addAll(dashboard.endpoints());
+        endpoints.addAll(
+                new DownloadRoute(kit.system(), scheduler, state, kit.spawn(DownloadHost.create())).endpoints());
+        HttpSettings settings = HttpSettings.from(root);
+        router = new Router(
+                endpoints,
+                tokens,
+                Materializer.createMaterializer(kit.system()),
+                settings.bodyTimeout(),
+                dashboard::problemPage,
+                "test",
+                new AuditLog(folder, Clock.systemUTC()));
+        server = HttpServer.bind(kit.system(), settings, responses.checking(router::handle))
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS);
+    }
+
+    public String url() {
+        return server.url();
+    }
+
+    public ActorSystem<?> system() {
+        return kit.system();
+    }
+
+    /** The state of a job as its scheduler has it. */
+    public String jobState(JobId job) throws Exception {
+        return job(job).state().name();
+    }
+
+    /** A job as its scheduler has it. */
+    public JobView job(JobId job) throws Exception {
+        JobAnswer answer = AskPattern.<JobScheduler.Command, JobAnswer>ask(
+                        scheduler,
+                        replyTo -> new JobScheduler.Get(job, replyTo),
+                        Duration.ofSeconds(10),
+                        kit.system().scheduler())
+                .toCompletableFuture()
+                .get(10, TimeUnit.SECONDS);
+        return ((JobAnswer.Found) answer).job();
+    }
+
+    /** As when its machine is lost. */
+    public void loseScheduler() {
+        kit.stop(scheduler, Duration.ofSeconds(20));
+    }
+
+    public RunRequest nextRun() throws InterruptedException {
+        return Optional.ofNullable(runs.poll(20, TimeUnit.SECONDS)).orElseThrow();
+    }
+
+    HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create(url() + path)).timeout(Duration.ofSeconds(20));
+    }
+
+    HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        return send(request(path).header("Authorization", "Bearer " + admin));
+    }
+
+    /** Has these sentences found of the next recipes, none of which becomes a job. */
+    public void miss(List<String> missing) {
+        found = new RecipeCheck.Found(missing, List.of());
+    }
+
+    /** What a path answers once that is as wanted. */
+    JsonNode until(String path, Predicate<JsonNode> wanted) {
+        return await().atMost(Duration.ofSeconds(20))
+                .until(() -> new ObjectMapper().readTree(get(path).body()), wanted);
+    }
+
+    HttpResponse<String> post(String path, String body) throws IOException, InterruptedException {
+        return send(request(path)
+                .header("Authorization", "Bearer " + admin)
+                .POST(HttpRequest.BodyPublishers.ofString(body)));
+    }
+
+    HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    HttpClient client() {
+        return client;
+    }
+
+    @Override
+    public void close() {
+        kit.shutdownTestKit();
+        responses.assertDocumented();
+    }
+}

@@ -1,0 +1,197 @@
+package org.steelworks.ops.node.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.testkit.Faults;
+
+class TokensTest {
+    @TempDir
+    Path folder;
+
+    private Tokens open(long atMs) throws Exception {
+        return Tokens.open(folder, Clock.fixed(Instant.ofEpochMilli(atMs), ZoneOffset.UTC), new SecureRandom());
+    }
+
+    @Test
+    void shouldKeepTokensAndCookiesOverARestart() throws Exception {
+        Tokens first = open(0);
+        String admin = Files.readString(first.tokenFile()).strip();
+        String viewer = first.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
+                .token();
+        String cookie = first.cookieFor(viewer);
+
+        Tokens second = open(5);
+
+        assertThat(second.byToken(admin)).get().extracting("name", "role").containsExactly("admin", Role.ADMIN);
+        assertThat(second.byToken(viewer)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
+        assertThat(second.byCookie(cookie)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
+        assertThat(second.byToken(cookie)).isEmpty();
+        assertThat(second.byToken(viewer + "x")).isEmpty();
+        assertThat(Files.readString(second.tokenFile()).strip()).isEqualTo(admin);
+    }
+
+    @Test
+    void shouldEndTokensAtTheirTimeAndWhenRevoked() throws Exception {
+        Tokens.Made bob = open(1000).make(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
+
+        assertThat(open(63_000).byToken(bob.token()))
+                .as("a minute for clocks that differ")
+                .isPresent();
+        assertThat(open(63_001).byToken(bob.token())).isEmpty();
+        assertThatThrownBy(() -> open(1000).make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
+                .hasMessageContaining("there is a token named 'bob' already");
+        open(1000).revoke(bob.entry().id());
+        assertThat(open(1000).byToken(bob.token())).isEmpty();
+        String next = open(1000)
+                .make(new JobOwner("bob", 0, 0), Role.OPERATOR, null, "admin")
+                .token();
+        assertThat(open(1000).byToken(next)).isPresent();
+    }
+
+    @Test
+    @Faults(61)
+    void shouldKnowATokenAgainOnceAClockThatJumpedIsPutRight() throws Exception {
+        Tokens.Made bob = open(0).make(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
+
+        Tokens ahead = open(Duration.ofHours(1).toMillis());
+        assertThat(ahead.byToken(bob.token())).isEmpty();
+        ahead.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+
+        assertThat(open(5000).byToken(bob.token())).isPresent();
+    }
+
+    @Test
+    void shouldKeepTheLastAdministrator() throws Exception {
+        Tokens tokens = open(0);
+        String first = tokens.valid().get(0).id();
+
+        assertThatThrownBy(() -> tokens.revoke(first)).hasMessageContaining("the last one of an administrator");
+        assertThatThrownBy(() -> tokens.revoke("none")).hasMessageContaining("there is no token none");
+        tokens.make(new JobOwner("second", 0, 0), Role.ADMIN, null, "admin");
+        tokens.revoke(first);
+        assertThat(tokens.valid()).extracting(TokenEntry::name).containsExactly("second");
+    }
+
+    /** A file as the release before tokens were shared wrote it. */
+    private Tokens released(String node, Clock clock) throws Exception {
+        Path dir = Files.createDirectories(folder.resolve(node));
+        Files.writeString(
+                dir.resolve("tokens.json"),
+                """
+                {"page_key": "aa", "tokens": [
+                  {"name": "admin", "role": "ADMIN", "sha256": "%s", "expires_ms": 9223372036854775807}]}
+                """
+                        .formatted(sha256("steel_" + node)));
+        return Tokens.open(dir, clock, new SecureRandom());
+    }
+
+    private static String sha256(String text) throws Exception {
+        return HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    void shouldShareTokensThroughTheDatabaseAndGoOnWithoutIt() throws Exception {
+        // a database in memory lives as long as a connection to it, and is another one after that
+        String url = "jdbc:h2:mem:" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
+        TokenDatabase database =
+                new TokenDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true);
+        Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
+        Tokens one = released("one", clock);
+        Tokens two = released("two", clock);
+        String eve;
+        try (Connection open = DriverManager.getConnection(url)) {
+            for (Tokens tokens : List.of(one, two)) {
+                tokens.keepIn(database);
+                tokens.agree("node");
+            }
+            one.agree("node");
+            assertThat(one.byToken("steel_two"))
+                    .get()
+                    .extracting("name", "role")
+                    .containsExactly("admin", Role.ADMIN);
+            assertThat(two.byToken("steel_one")).isPresent();
+            assertThat(two.byCookie(one.cookieFor("steel_one"))).isPresent();
+
+            Tokens.Made made = one.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+            eve = made.token();
+            two.agree("node");
+            assertThat(two.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
+            two.revoke(made.entry().id());
+            assertThat(one.byToken(eve)).as("one has not asked since").isPresent();
+            one.agree("node");
+            assertThat(one.byToken(eve))
+                    .as("what one still has in its file does not bring it back")
+                    .isEmpty();
+
+            eve = two.make(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
+                    .token();
+            one.agree("node");
+            open.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
+            one.agree("node");
+            assertThat(one.byToken(eve)).as("known while the database is away").isPresent();
+            assertThatThrownBy(() -> one.make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
+                    .hasMessageContaining("the database of jobs and tokens does not answer");
+            assertThat(one.valid()).extracting(TokenEntry::name).doesNotContain("bob");
+        }
+        assertThat(Tokens.open(folder.resolve("one"), clock, new SecureRandom()).byToken(eve))
+                .as("known after a restart without the database")
+                .isPresent();
+    }
+
+    @Test
+    void shouldAddWhatATableOfAnEarlierReleaseLacks() throws Exception {
+        String url = "jdbc:h2:mem:old-" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
+        Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
+        try (Connection open = DriverManager.getConnection(url)) {
+            open.createStatement()
+                    .execute("CREATE TABLE steel_tokens (token_sha256 VARCHAR(64) PRIMARY KEY, token_name VARCHAR(200)"
+                            + " NOT NULL, token_role VARCHAR(20) NOT NULL, expires_ms BIGINT NOT NULL, created_ms BIGINT"
+                            + " NOT NULL, made_by VARCHAR(200), revoked_ms BIGINT)");
+            open.createStatement()
+                    .execute("CREATE TABLE steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200)"
+                            + " NOT NULL)");
+            open.createStatement()
+                    .execute("INSERT INTO steel_tokens VALUES ('" + sha256("steel_old")
+                            + "', 'old', 'VIEWER', 9223372036854775807, 1, 'admin', NULL)");
+            Tokens one = released("one", clock);
+            Tokens two = released("two", clock);
+            for (Tokens tokens : List.of(one, two)) {
+                tokens.keepIn(new TokenDatabase(
+                        new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true));
+                tokens.agree("node");
+            }
+
+            Tokens.Made ada = one.make(new JobOwner("ada", 2, 3), Role.SUBMITTER, null, "admin");
+            two.agree("node");
+
+            assertThat(two.byToken("steel_old"))
+                    .get()
+                    .extracting("name", "role")
+                    .containsExactly("old", Role.VIEWER);
+            assertThat(two.byToken(ada.token()))
+                    .contains(new Tokens.Principal(
+                            "ada",
+                            Role.SUBMITTER,
+                            new JobOwner("ada", 2, 3, ada.entry().id(), true)));
+        }
+    }
+}

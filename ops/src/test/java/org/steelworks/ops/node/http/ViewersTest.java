@@ -1,0 +1,169 @@
+package org.steelworks.ops.node.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.InterruptAfter;
+import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.StatusBoard;
+
+/**
+ * Many viewers, of whom one in ten never reads. Who follows every change and does not read is dropped, whoever reads
+ * hears of the last change, and the server answers. {@code -Dsteel.viewers=N} opens N connections.
+ */
+@InterruptAfter(300)
+@Faults(67)
+class ViewersTest {
+    private static final int VIEWERS = Integer.getInteger("steel.viewers", 200);
+    /** Changes that a stream keeps for a reader, and what the two kernels' buffers take. */
+    private static final int CHANGES = 1_000 + 400;
+
+    private static final int BATCH = 100;
+    private static final String LONG = "x".repeat(8_000);
+    private static final Duration DEADLINE = Duration.ofSeconds(100);
+    private static final Pattern ID = Pattern.compile("id: (\\d+)\n");
+
+    @TempDir
+    Path folder;
+
+    private final List<Viewer> viewers = new ArrayList<>();
+    private RunningServer server;
+
+    /** One connection that asked for events. */
+    private static final class Viewer implements AutoCloseable {
+        final SocketChannel channel;
+        String rest = "";
+        boolean begun;
+        long heard;
+
+        Viewer(URI address, String token, String query) throws IOException {
+            channel = SocketChannel.open();
+            channel.setOption(StandardSocketOptions.SO_RCVBUF, 16 << 10);
+            channel.connect(new InetSocketAddress(address.getHost(), address.getPort()));
+            channel.write(ByteBuffer.wrap(("GET /api/v1/events" + query + " HTTP/1.1\r\nHost: localhost\r\n"
+                            + "Authorization: Bearer " + token + "\r\n\r\n")
+                    .getBytes(US_ASCII)));
+            channel.configureBlocking(false);
+        }
+
+        /** Reads what is there; false once the server has ended the stream. */
+        boolean read(ByteBuffer buffer) throws IOException {
+            while (true) {
+                buffer.clear();
+                int got;
+                try {
+                    got = channel.read(buffer);
+                } catch (SocketException e) {
+                    return false;
+                }
+                if (got <= 0) {
+                    return got == 0;
+                }
+                String text = rest + new String(buffer.array(), 0, got, US_ASCII);
+                begun |= text.contains("retry: ");
+                for (Matcher ids = ID.matcher(text); ids.find(); ) {
+                    heard = Long.parseLong(ids.group(1));
+                }
+                rest = text.substring(Math.max(0, text.length() - 30));
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            channel.close();
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new RunningServer(folder);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Viewer viewer : viewers) {
+            viewer.close();
+        }
+        server.close();
+    }
+
+    private List<Viewer> open(int count, String query) throws IOException {
+        List<Viewer> opened = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            opened.add(new Viewer(URI.create(server.url()), server.admin, query));
+        }
+        viewers.addAll(opened);
+        return opened;
+    }
+
+    private long lastChange() throws Exception {
+        return StatusBoard.source(server.board, server.system())
+                .snapshot()
+                .toCompletableFuture()
+                .get(60, TimeUnit.SECONDS)
+                .changeId();
+    }
+
+    private void awaitHeard(List<Viewer> readers) {
+        ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
+        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(20)).until(() -> {
+            long last = lastChange();
+            boolean all = true;
+            for (Viewer reader : readers) {
+                assertThat(reader.read(buffer)).as("its stream goes on").isTrue();
+                all &= reader.heard >= last;
+            }
+            return all;
+        });
+    }
+
+    @Test
+    void shouldDropWhoeverDoesNotReadAndGoOnForTheOthers() throws Exception {
+        String pages = "?every=500";
+        List<Viewer> readers = open(VIEWERS / 40, "");
+        List<Viewer> open = open(VIEWERS * 7 / 8, pages);
+        List<Viewer> stalled = open(VIEWERS / 20, "");
+        List<Viewer> stalledPages = open(VIEWERS / 20, pages);
+        ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
+        for (Viewer viewer : viewers) {
+            await().atMost(DEADLINE).until(() -> viewer.read(buffer) && viewer.begun);
+        }
+
+        for (int change = 0; change < CHANGES; change++) {
+            server.board.tell(new StatusBoard.RunHappened(new RunEvent(
+                    change, "pretrain-0001", "joined", 1L, "w0", (long) change, Reason.plain(LONG), null)));
+            if (change % BATCH == BATCH - 1) {
+                awaitHeard(readers);
+            }
+        }
+
+        awaitHeard(open);
+        awaitHeard(stalledPages);
+        for (Viewer viewer : stalled) {
+            await().atMost(DEADLINE).until(() -> !viewer.read(buffer));
+            assertThat(viewer.heard).as("what was kept for it").isLessThan(lastChange());
+        }
+        assertThat(server.get("/api/v1/status").statusCode()).isEqualTo(200);
+    }
+}

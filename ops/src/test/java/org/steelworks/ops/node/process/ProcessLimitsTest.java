@@ -1,0 +1,100 @@
+package org.steelworks.ops.node.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.cli.SteelMain;
+import org.steelworks.ops.jobs.machine.WorkerJvm;
+import org.steelworks.ops.node.wiring.WorkerMain;
+
+@Faults(24)
+class ProcessLimitsTest {
+    private static final String LIMITS =
+            """
+            Limit                     Soft Limit           Hard Limit           Units
+            Max processes             %s                 95053                processes
+            Max open files            %s                 %2$s                 files
+            """;
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void shouldRefuseFewerFilesAndThreadsThanAProcessNeeds() {
+        assertThat(ProcessLimits.refusal(LIMITS.formatted("9999", "511"), true))
+                .isEqualTo(
+                        "a process may have only 511 files open here, and needs 512: type  ulimit -n 4096  before it, or"
+                                + " set LimitNOFILE=65536 in its service");
+        assertThat(ProcessLimits.refusal(LIMITS.formatted("255", "512"), false))
+                .startsWith("this user may have only 255 threads here, and needs 256: type  ulimit -u 8192  before it");
+        assertThat(ProcessLimits.refusal(LIMITS.formatted("255", "512"), true)).isEmpty();
+        assertThat(ProcessLimits.refusal(LIMITS.formatted("256", "unlimited"), false))
+                .isEmpty();
+        assertThat(ProcessLimits.refusal("", false)).isEmpty();
+        assertThat(ProcessLimits.refusal()).as("of this machine").isEmpty();
+    }
+
+    @Test
+    void shouldSayWhatToDoWhereFilesOrThreadsRanOut() {
+        assertThat(ProcessLimits.advice(new UncheckedIOException(
+                        new IOException("Cannot run program \"java\": error=24, Too many open files"))))
+                .contains("no file descriptors", "ulimit -n");
+        assertThat(ProcessLimits.advice(new OutOfMemoryError(
+                        "unable to create native thread: possibly out of memory or limits reached")))
+                .contains("no more threads", "ulimit -u", "TasksMax");
+        assertThat(ProcessLimits.advice(new IOException("error=11, Resource temporarily unavailable")))
+                .contains("no more threads");
+        assertThat(ProcessLimits.advice(new OutOfMemoryError("Java heap space")))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {SteelMain.class, WorkerMain.class})
+    void shouldEndAProcessAtOnceThatMayOpenTooFewFiles(Class<?> main) throws Exception {
+        assertThat(said(List.of("prlimit", "--nofile=256"), main))
+                .contains("only 256 files open here", "ulimit -n 4096");
+    }
+
+    /** Another user, for root's threads are not counted, who may read what root has. */
+    @Test
+    void shouldEndAProcessAtOnceThatMayStartTooFewThreads() throws Exception {
+        List<String> around = new ArrayList<>();
+        if ("root".equals(System.getProperty("user.name"))) {
+            String rights = "+dac_read_search";
+            around.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
+            around.addAll(List.of("--inh-caps", rights, "--ambient-caps", rights));
+        }
+        around.addAll(List.of("prlimit", "--nproc=200"));
+
+        assertThat(said(around, SteelMain.class)).contains("only 200 threads here", "ulimit -u 8192", "TasksMax");
+    }
+
+    /** What a process says that fails. */
+    private String said(List<String> around, Class<?> main) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(around);
+        command.addAll(WorkerJvm.command(64, 64, List.of(), main.getName()));
+        Path said = folder.resolve("said");
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(said.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("it ends").isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        assertThat(process.exitValue()).isNotZero();
+        return Files.readString(said);
+    }
+}

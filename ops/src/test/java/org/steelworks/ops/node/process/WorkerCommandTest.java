@@ -1,0 +1,31 @@
+package org.steelworks.ops.node.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class WorkerCommandTest {
+    private static int adjustment(long pid) throws IOException {
+        return Integer.parseInt(
+                Files.readString(Path.of("/proc/" + pid + "/oom_score_adj")).strip());
+    }
+
+    @Test
+    void shouldOfferTheWorkerToTheOomKillerBeforeItsNode(@TempDir Path dir) throws IOException {
+        int node = adjustment(ProcessHandle.current().pid());
+
+        Process worker = new WorkerCommand(List.of("cat"), Map.of(), dir.resolve("worker.log")).start();
+        try {
+            assertThat(adjustment(worker.pid())).isEqualTo(Math.min(1000, node + 500));
+            assertThat(adjustment(ProcessHandle.current().pid())).isEqualTo(node);
+        } finally {
+            worker.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,449 @@
+package org.steelworks.ops.node.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.node.status.Attention.Kind;
+
+class AttentionRuleTest {
+    private static final long START = 1_700_000_000_000L;
+    private static final long SECOND = 1_000;
+    private static final long MINUTE = 60 * SECOND;
+    private static final long GIGABYTE = 1_000_000_000L;
+    private static final ClusterView.Member CONTROL =
+            new ClusterView.Member("pekko://steel@a:1", "node-1", List.of("control", "gpu"), "up", true);
+
+    private final BoardHistory history = new BoardHistory(START);
+    private final NodeRoster roster = new NodeRoster("node-1");
+    private final Map<String, JobView> jobs = new HashMap<>();
+    private final Map<String, WorkerView> workers = new HashMap<>();
+    private final List<NodeFigures> nodes = new ArrayList<>();
+    private List<ClusterView.Member> members = List.of();
+    private List<JoinRefusals.Refusal> refused = List.of();
+
+    /** At that time after the start, with a scheduler that has just spoken. */
+    private List<Attention> at(long ms) {
+        history.scheduler(new ClusterFacts.Scheduler(START + ms, "node-1", true, Reason.NONE, START));
+        return silentAt(ms);
+    }
+
+    private List<Attention> silentAt(long ms) {
+        return AttentionRule.decide(
+                history.facts(
+                        members,
+                        roster.missing(),
+                        refused,
+                        nodes,
+                        List.copyOf(workers.values()),
+                        jobs.values(),
+                        START + ms),
+                START + ms);
+    }
+
+    @Test
+    void shouldNameANodeThatIsNotLetInAndWhy() {
+        refused = List.of(new JoinRefusals.Refusal("gpu-2", Reason.plain("it speaks protocol 2.1"), START, 0));
+
+        assertThat(at(MINUTE))
+                .extracting(
+                        Attention::kind, Attention::subject, one -> one.detail().english())
+                .containsExactly(tuple(Kind.NODE_REFUSED, "gpu-2", "it speaks protocol 2.1"));
+    }
+
+    @Test
+    void shouldNameWorkersThatARunGoesOnWithoutOncePerNode() {
+        job(0, JobState.RUNNING, "", 5);
+        for (String worker : List.of("gpu-2/w0", "gpu-2/w1")) {
+            history.event(new RunEvent(
+                    START,
+                    "pretrain-0001",
+                    "expelled",
+                    3L,
+                    worker,
+                    5L,
+                    ReasonCode.REFUSED.of("cpu.model is 85"),
+                    null));
+        }
+
+        assertThat(at(MINUTE))
+                .extracting(
+                        Attention::kind, Attention::subject, one -> one.detail().english())
+                .containsExactly(tuple(Kind.WORKERS_REFUSED, "gpu-2", "cpu.model is 85"));
+
+        job(MINUTE, JobState.STOPPED, "", 5);
+        assertThat(at(MINUTE)).isEmpty();
+    }
+
+    @Test
+    void shouldNameASlowWorkerUntilItIsFastAgainOrAnotherGenerationBegins() {
+        job(0, JobState.RUNNING, "", 5);
+        for (String end : List.of("steady", "generation")) {
+            history.event(
+                    new RunEvent(START, "pretrain-0001", "slow", 3L, "gpu-2/w0", 8L, Reason.plain("10 times"), null));
+            assertThat(at(MINUTE))
+                    .extracting(Attention::kind, Attention::subject, one -> one.detail()
+                            .english())
+                    .containsExactly(tuple(Kind.WORKER_SLOW, "gpu-2/w0", "10 times"));
+
+            history.event(new RunEvent(START, "pretrain-0001", end, 3L, "gpu-2/w0", 16L, Reason.NONE, null));
+            assertThat(at(MINUTE)).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldNameAJobWhoseGenerationsRepeatUntilItCompletesAStep() {
+        job(0, JobState.RUNNING, "", 5);
+        history.event(
+                new RunEvent(START, "pretrain-0001", "repeating", 5L, null, 5L, Reason.plain("5 generations"), null));
+        assertThat(at(1000))
+                .extracting(Attention::kind, one -> one.detail().english())
+                .containsExactly(tuple(Kind.JOB_REPEATS, "5 generations"));
+
+        job(2000, JobState.RUNNING, "", 6);
+        assertThat(at(2000)).isEmpty();
+    }
+
+    @Test
+    void shouldNotCallAJobStuckWhileItReportsWork() {
+        job(0, JobState.RUNNING, "", 5);
+        history.event(new RunEvent(
+                START + 39 * MINUTE, "pretrain-0001", "working", 1L, null, 5L, Reason.plain("validating"), null));
+
+        assertThat(kinds(at(40 * MINUTE))).doesNotContain(Kind.JOB_STUCK);
+        assertThat(kinds(at(45 * MINUTE))).contains(Kind.JOB_STUCK);
+    }
+
+    private static List<Kind> kinds(List<Attention> attentions) {
+        return attentions.stream().map(Attention::kind).toList();
+    }
+
+    private void job(long ms, JobState state, String reason, long step) {
+        job(ms, state, Reason.plain(reason), step);
+    }
+
+    private void job(long ms, JobState state, Reason reason, long step) {
+        JobView view = new JobView(
+                new JobId("pretrain-0001"),
+                "small",
+                "pretrain",
+                state,
+                reason,
+                0,
+                step,
+                1000,
+                null,
+                null,
+                1,
+                1,
+                "/d",
+                START,
+                START + ms,
+                null,
+                null,
+                0,
+                null);
+        history.job(jobs.put("pretrain-0001", view), view, START + ms);
+    }
+
+    private void event(long ms, String type, Long step, String reason) {
+        history.event(new RunEvent(START + ms, "pretrain-0001", type, 1L, null, step, Reason.plain(reason), null));
+    }
+
+    private void members(long ms, ClusterView.Member... now) {
+        history.members(members, List.of(now), START + ms);
+        members = List.of(now);
+        roster.update(members, Set.of(), START + ms);
+    }
+
+    private void disk(boolean shared, long total, long free) {
+        nodes.clear();
+        nodes.add(new NodeFigures(
+                "node-1",
+                START,
+                1,
+                2,
+                0.5,
+                1,
+                1,
+                List.of(new NodeFigures.Disk("/data", shared, total, free)),
+                List.of(),
+                "1",
+                "a",
+                START));
+    }
+
+    @Test
+    void shouldBeQuietWhenAllIsWell() {
+        members(0, CONTROL);
+        disk(false, 1000 * GIGABYTE, 500 * GIGABYTE);
+        job(0, JobState.RUNNING, "", 10);
+        job(10 * SECOND, JobState.RUNNING, "", 20);
+
+        assertThat(at(30 * SECOND)).isEmpty();
+    }
+
+    @Test
+    void shouldTellOfASchedulerThatIsSilentOrTakesNothing() {
+        assertThat(silentAt(14 * SECOND)).isEmpty();
+        assertThat(kinds(silentAt(15 * SECOND))).containsExactly(Kind.NO_SCHEDULER);
+
+        history.scheduler(new ClusterFacts.Scheduler(
+                START + 20 * SECOND, "node-1", false, Reason.plain("the disk is full"), START + SECOND));
+
+        Attention refuses = silentAt(21 * SECOND).get(0);
+        assertThat(refuses.kind()).isEqualTo(Kind.SCHEDULER_REFUSES);
+        assertThat(refuses.detail()).hasToString("the disk is full");
+        assertThat(refuses.sinceMs()).isEqualTo(START + SECOND);
+    }
+
+    @Test
+    void shouldTellOfAJobThatNeedsMoreWorkersThanThereAreButNotOfOneThatWaitsItsTurn() {
+        job(0, JobState.QUEUED, ReasonCode.WORKERS_BUSY.of(4, 1, 4), 0);
+        assertThat(at(60 * MINUTE)).isEmpty();
+
+        job(60 * MINUTE, JobState.QUEUED, ReasonCode.CLUSTER_TOO_SMALL.of(8, 4), 0);
+        assertThat(at(60 * MINUTE + 29 * SECOND)).isEmpty();
+
+        Attention large = at(60 * MINUTE + 30 * SECOND).get(0);
+        assertThat(large.kind()).isEqualTo(Kind.JOB_TOO_LARGE);
+        assertThat(AttentionWords.ENGLISH.sentence(large))
+                .isEqualTo("Job pretrain-0001 needs 8 workers, the cluster has 4: it will not start");
+    }
+
+    @Test
+    void shouldTellOfARunThatWaitsForLongerThanARestartTakes() {
+        job(0, JobState.RUNNING, "", 5);
+        job(SECOND, JobState.RUNNING, "waits for data: no node has shard a.bin", 5);
+        assertThat(at(59 * SECOND)).isEmpty();
+        job(59 * SECOND, JobState.RUNNING, "waits for data: no node has shard a.bin", 5);
+
+        Attention waits = at(61 * SECOND).get(0);
+
+        assertThat(waits.kind()).isEqualTo(Kind.JOB_WAITS);
+        assertThat(waits.detail()).hasToString("waits for data: no node has shard a.bin");
+        job(62 * SECOND, JobState.RUNNING, "", 6);
+        assertThat(at(62 * SECOND)).isEmpty();
+    }
+
+    @Test
+    void shouldTellOfACleaningThatWaitsButNotOfOneThatSaysHowFarItIs() {
+        cleaning(0, ReasonCode.PREPARE_PROGRESS.of("12.5", "80.0", 9, 8, 1, ReasonCode.TIME_LEFT.of("1:05")));
+        assertThat(at(60 * MINUTE)).isEmpty();
+        cleaning(30 * MINUTE, ReasonCode.EVAL_UP_TO_DATE.of());
+        assertThat(at(59 * MINUTE)).isEmpty();
+        cleaning(60 * MINUTE, Reason.plain("waits for a data node, the cluster has none that answers: start one"));
+        assertThat(at(60 * MINUTE)).isEmpty();
+
+        assertThat(kinds(at(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
+    }
+
+    private void cleaning(long ms, Reason reason) {
+        JobView view = new JobView(
+                new JobId("prepare-0001"),
+                "texts",
+                "prepare",
+                JobState.RUNNING,
+                reason,
+                0,
+                3,
+                9,
+                null,
+                null,
+                0,
+                0,
+                "/d",
+                START,
+                START,
+                new JobView.Cleaning(1, 2, 9, 8, 1, 65.0),
+                null,
+                0,
+                null);
+        history.job(jobs.put("prepare-0001", view), view, START + ms);
+    }
+
+    @Test
+    void shouldTellOfARunThatStandsStillForMuchLongerThanItsStepsTake() {
+        job(0, JobState.RUNNING, "", 1);
+        job(MINUTE, JobState.RUNNING, "", 2);
+
+        assertThat(at(20 * MINUTE)).isEmpty();
+        assertThat(kinds(at(21 * MINUTE))).containsExactly(Kind.JOB_STUCK);
+        job(22 * MINUTE, JobState.FAILED, "no", 2);
+        assertThat(kinds(at(22 * MINUTE))).containsExactly(Kind.JOB_FAILED);
+        assertThat(at(26 * 60 * MINUTE)).isEmpty();
+    }
+
+    @Test
+    void shouldTellOfCheckpointsThatFailUntilOneIsSavedAndOfThoseThatAreLate() {
+        job(0, JobState.RUNNING, "", 100);
+        event(0, "checkpoint", 100L, "");
+        job(SECOND, JobState.RUNNING, "", 200);
+        event(SECOND, "checkpoint", 200L, "");
+        event(2 * SECOND, "checkpoint_failed", 300L, "No space left on device");
+        event(3 * SECOND, "checkpoint_failed", 400L, "No space left on device");
+        job(3 * SECOND, JobState.RUNNING, "", 430);
+
+        Attention fails = at(4 * SECOND).get(0);
+        assertThat(fails.kind()).isEqualTo(Kind.CHECKPOINTS_FAIL);
+        assertThat(fails.sinceMs()).isEqualTo(START + 2 * SECOND);
+        assertThat(fails.words()).as("steps since 200").contains("230");
+
+        event(5 * SECOND, "checkpoint", 500L, "");
+        event(5 * SECOND, "checkpoint", 600L, "");
+        job(6 * SECOND, JobState.RUNNING, "", 800);
+        assertThat(at(6 * SECOND)).isEmpty();
+        job(7 * SECOND, JobState.RUNNING, "", 802);
+        assertThat(kinds(at(7 * SECOND))).containsExactly(Kind.CHECKPOINT_OLD);
+    }
+
+    @Test
+    void shouldTakeAReasonWithOtherNumbersForTheSame() {
+        job(0, JobState.RUNNING, "the checkpoint of step 70 could not be written", 58);
+        job(40 * SECOND, JobState.RUNNING, "the checkpoint of step 95 could not be written", 58);
+
+        assertThat(kinds(at(59 * SECOND))).isEmpty();
+        assertThat(kinds(at(60 * SECOND))).containsExactly(Kind.JOB_WAITS);
+    }
+
+    @Test
+    void shouldCountTheStepsThatAResumedRunHasNotSavedFromWhereItWentOn() {
+        job(0, JobState.STOPPED, "stopped on request", 362);
+        job(SECOND, JobState.QUEUED, "", 362);
+        job(2 * SECOND, JobState.RUNNING, "", 362);
+        job(3 * SECOND, JobState.RUNNING, "", 402);
+        event(3 * SECOND, "checkpoint_failed", 400L, "No space left on device");
+
+        assertThat(at(4 * SECOND).get(0).words()).containsExactly("pretrain-0001", "small", "40");
+    }
+
+    @Test
+    void shouldTellOfFullDisksByWhatIsLeft() {
+        disk(false, 100 * GIGABYTE, 6 * GIGABYTE);
+        assertThat(at(0)).isEmpty();
+        disk(false, 100 * GIGABYTE, 4 * GIGABYTE);
+        assertThat(kinds(at(0))).containsExactly(Kind.DISK_LOW);
+        disk(false, 100 * GIGABYTE, GIGABYTE / 2);
+        assertThat(kinds(at(0))).containsExactly(Kind.DISK_FULL);
+        assertThat(AttentionWords.ENGLISH.sentence(at(0).get(0)))
+                .isEqualTo("The disk of node-1 is full: 500 MB left at /data");
+        disk(true, GIGABYTE, GIGABYTE / 100);
+        assertThat(kinds(at(0))).containsExactly(Kind.SHARED_MEMORY_FULL);
+        disk(true, GIGABYTE / 16, GIGABYTE / 16);
+        assertThat(at(0)).isEmpty();
+    }
+
+    @Test
+    void shouldKeepTheTimeAtWhichAThingBegan() {
+        Attention first =
+                new Attention(Kind.DISK_FULL, "node-1", START, List.of("node-1", "/data", "9 MB"), Reason.NONE);
+        Attention next = new Attention(
+                Kind.DISK_FULL, "node-1", START + SECOND, List.of("node-1", "/data", "8 MB"), Reason.NONE);
+        Attention other = new Attention(
+                Kind.DISK_FULL, "node-2", START + SECOND, List.of("node-2", "/data", "7 MB"), Reason.NONE);
+
+        assertThat(AttentionRule.lasting(List.of(first), List.of(next, other)))
+                .extracting(Attention::sinceMs, one -> one.words().get(2))
+                .containsExactly(tuple(START, "8 MB"), tuple(START + SECOND, "7 MB"));
+        assertThat(AttentionRule.lasting(List.of(next), List.of(first))).containsExactly(first);
+    }
+
+    @Test
+    void shouldTellOfNodesThatDoNotAnswerOrAreGoneButNotOfThoseThatLeft() {
+        ClusterView.Member other = new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "up", true);
+        ClusterView.Member silent = new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "up", false);
+        members(0, CONTROL, other);
+        members(SECOND, CONTROL, silent);
+        assertThat(at(9 * SECOND)).isEmpty();
+        assertThat(kinds(at(11 * SECOND))).containsExactly(Kind.NODE_UNREACHABLE);
+
+        members(20 * SECOND, CONTROL);
+        assertThat(kinds(at(20 * SECOND))).containsExactly(Kind.NODE_LOST);
+
+        members(30 * SECOND, CONTROL, other);
+        assertThat(at(30 * SECOND)).isEmpty();
+        members(
+                35 * SECOND,
+                CONTROL,
+                new ClusterView.Member("pekko://steel@b:1", "node-2", List.of("data"), "leaving", true));
+        members(40 * SECOND, CONTROL);
+        assertThat(at(40 * SECOND)).isEmpty();
+    }
+
+    @Test
+    void shouldTellOfMissingControlNodes() {
+        members(0, CONTROL);
+        nodes.add(new NodeFigures("node-1", START, 3, 2, null, 1, 1, List.of(), List.of(), "1", "a", START));
+
+        Attention missing = at(0).get(0);
+
+        assertThat(AttentionWords.ENGLISH.sentence(missing)).isEqualTo("1 of 3 control nodes are up");
+    }
+
+    @Test
+    void shouldTellOfClocksThatDiffer() {
+        members(0, CONTROL);
+        nodes.add(clock("node-1", 9 * SECOND));
+        assertThat(at(0)).isEmpty();
+        nodes.add(clock("node-2", -5 * MINUTE));
+
+        assertThat(kinds(at(0))).containsExactly(Kind.CLOCK_WRONG);
+        assertThat(AttentionWords.ENGLISH.sentence(at(0).get(0)))
+                .isEqualTo("The clock of node-2 differs by 5 min from that of the control node");
+    }
+
+    private static NodeFigures clock(String node, long ahead) {
+        return new NodeFigures(node, START + ahead, 1, 2, null, 1, 1, List.of(), List.of(), "1", "a", START);
+    }
+
+    private void worker(long ms, WorkerView.State state, int restarts) {
+        WorkerView view = new WorkerView(
+                "node-1/w0", "node-1", 1, "cpu:0", null, state, 0, 0, restarts, Reason.plain("code 7"), START + ms, 0);
+        history.worker(workers.put(view.id(), view), view, START + ms);
+    }
+
+    @Test
+    void shouldTellOfWorkersThatWereGivenUpOrEndAgainAndAgain() {
+        for (int restarts = 0; restarts <= 4; restarts++) {
+            worker(restarts * SECOND, WorkerView.State.RUNNING, restarts);
+        }
+        assertThat(at(5 * SECOND)).isEmpty();
+        worker(5 * SECOND, WorkerView.State.LOST, 5);
+        assertThat(kinds(at(5 * SECOND))).containsExactly(Kind.WORKER_RESTARTS);
+        assertThat(at(11 * MINUTE)).isEmpty();
+
+        worker(12 * MINUTE, WorkerView.State.STOPPED, 6);
+
+        assertThat(kinds(at(12 * MINUTE))).containsExactly(Kind.WORKER_GIVEN_UP);
+        assertThat(at(12 * MINUTE).get(0).detail()).hasToString("code 7");
+    }
+
+    @Test
+    void shouldHaveASentenceAndAnAdviceForEveryKindInEachLanguage() {
+        AttentionWords chinese = new AttentionWords("zh");
+        assertThat(chinese.keys()).isEqualTo(AttentionWords.ENGLISH.keys()).hasSize(2 * Kind.values().length);
+        for (Kind kind : Kind.values()) {
+            Attention attention = new Attention(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
+            String english = AttentionWords.ENGLISH.sentence(attention);
+            String other = chinese.sentence(attention);
+            assertThat(AttentionWords.ENGLISH.toDo(attention)).doesNotContain("{");
+            assertThat(chinese.toDo(attention)).containsPattern("\\p{IsHan}");
+            for (String word : attention.words()) {
+                assertThat(other.contains(word)).as(kind + " " + word).isEqualTo(english.contains(word));
+            }
+        }
+    }
+}

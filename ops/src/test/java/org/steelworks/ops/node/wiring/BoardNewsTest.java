@@ -1,0 +1,110 @@
+package org.steelworks.ops.node.wiring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.RunProgress;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.node.metrics.Meters;
+import org.steelworks.ops.node.process.SlotStatus;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.StatusBoard;
+
+class BoardNewsTest {
+
+    @Test
+    void shouldShowWhereAWorkerIsWhoseRunAnotherNodeCoordinates() {
+        List<StatusBoard.Update> updates = new ArrayList<>();
+        BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
+        WorkerId worker = WorkerId.parse("n/w0");
+
+        news.slot(
+                new SlotStatus(worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 0, 0));
+        news.slot(new SlotStatus(
+                worker, SlotStatus.State.IN_RUN, 1, 1, 0, "r", Reason.NONE, Instant.EPOCH, 0, 0, 4, 120));
+
+        assertThat(updates.stream()
+                        .map(update -> ((StatusBoard.WorkerChanged) update).worker())
+                        .map(view -> view.state() + " " + view.generation() + " " + view.step()))
+                .containsExactly("CATCHING_UP 0 0", "RUNNING 4 120");
+    }
+
+    @Test
+    void shouldSpellEventsAsTheirFileDoes() {
+        List<StatusBoard.Update> updates = new ArrayList<>();
+        BoardNews news = new BoardNews(updates::add, job -> {}, new Meters(), Clock.systemUTC());
+
+        for (RunNotice.Type type : RunNotice.Type.values()) {
+            news.run(new RunNews.Noticed(
+                    new RunId("r"), Instant.EPOCH, new RunNotice(type, 1, "", -1, Reason.plain("why"), Double.NaN)));
+        }
+
+        assertThat(updates)
+                .map(update -> ((StatusBoard.RunHappened) update).event())
+                .allSatisfy(event -> assertThat(event.step()).isNull())
+                .map(event -> event.type())
+                .contains("lost", "non_finite", "checkpoint_failed")
+                .noneMatch(type -> type.contains("-"));
+    }
+
+    @Test
+    void shouldFeedMetersWithWhatWorkersCountAndHowLongCheckpointsTake() {
+        Meters meters = new Meters();
+        long[] now = {1_000_000};
+        Clock clock = new Clock() {
+            @Override
+            public java.time.ZoneId getZone() {
+                return java.time.ZoneOffset.UTC;
+            }
+
+            @Override
+            public Clock withZone(java.time.ZoneId zone) {
+                return this;
+            }
+
+            @Override
+            public Instant instant() {
+                return Instant.ofEpochMilli(now[0]);
+            }
+        };
+        List<String> cleaned = new ArrayList<>();
+        BoardNews news = new BoardNews(update -> {}, cleaned::add, meters, clock);
+        WorkerId worker = new WorkerId("node-1", 0);
+
+        for (long[] counted : new long[][] {{1, 3, 10}, {1, 5, 12}, {2, 1, 7}}) {
+            news.slot(new SlotStatus(
+                    worker,
+                    SlotStatus.State.IN_RUN,
+                    1,
+                    counted[0],
+                    0,
+                    "r",
+                    Reason.NONE,
+                    Instant.EPOCH,
+                    counted[1],
+                    counted[2],
+                    0,
+                    0));
+        }
+        RunId run = new RunId("r");
+        news.run(new RunNews.Stepped(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
+        now[0] += 2_500;
+        news.run(new RunNews.Noticed(
+                run, clock.instant(), RunNotice.of(RunNotice.Type.CHECKPOINT, 1, "", 10, "complete")));
+        news.run(new RunNews.Told(run, clock.instant(), RunNews.Told.PROGRESS, "", Reason.plain("half")));
+
+        assertThat(meters.scrape(new ClusterSnapshot(0, 0, List.of(), List.of(), List.of(), List.of(), List.of())))
+                .contains("steel_stale_frames_total 6.0")
+                .contains("steel_native_arrays 7.0")
+                .contains("steel_checkpoint_seconds_sum 2.5");
+        assertThat(cleaned).containsExactly("r");
+    }
+}

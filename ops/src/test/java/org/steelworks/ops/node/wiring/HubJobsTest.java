@@ -1,0 +1,274 @@
+package org.steelworks.ops.node.wiring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.steelworks.ops.jobs.hub.LocalHub.FIRST;
+import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
+import static org.steelworks.ops.jobs.hub.LocalHub.SECOND;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.DownloadRequest;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.hub.LocalHub;
+
+/** Hub names in recipes, from their reading to the start of their run. */
+@Timeout(60)
+class HubJobsTest {
+    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final String REST = "data: {train: [{path: rows.jsonl}]}, train: {global_batch: 8}}";
+    private static final String SFT = "{kind: sft, model: {init: acme/tiny}, " + REST;
+
+    @TempDir
+    Path folder;
+
+    private final CountDownLatch go = new CountDownLatch(1);
+    private LocalHub server;
+    private Map<String, byte[]> files;
+    private HubSettings settings;
+    private RecipeReader reader;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new LocalHub();
+        files = LocalHub.tinyModel(folder.resolve("model"));
+        server.push("main", FIRST, files);
+        settings = server.settings(folder.resolve("home"));
+        reader = RunRecipes.reader().withHub(new Hub(settings, HubProgress.NONE));
+        Files.writeString(folder.resolve("rows.jsonl"), "");
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    @AfterAll
+    static void stopActors() {
+        KIT.shutdownTestKit();
+    }
+
+    private Recipe read(RecipeReader with, String text) {
+        return with.read(text, "recipe", folder, Overrides.none());
+    }
+
+    @Test
+    void aRecipeStoresTheCommitAndItsRunKeepsIt() {
+        Recipe recipe = read(reader, SFT);
+        assertThat(recipe.resolvedYaml()).contains("init: \"" + NAME + "@" + FIRST + "\"");
+        assertThat(Path.of(recipe.spec().model().init()).toFile().list())
+                .containsExactlyInAnyOrder("config.json", "tokenizer_config.json");
+        assertThat(RecipeFiles.missing(recipe)).isEmpty();
+
+        server.push("main", SECOND, files);
+        assertThat(read(reader, SFT).resolvedYaml()).contains(SECOND);
+        server.seen.clear();
+        assertThat(read(reader, recipe.resolvedYaml()).spec()).isEqualTo(recipe.spec());
+        assertThat(read(reader.resuming(recipe.resolvedYaml(), folder), SFT).spec())
+                .isEqualTo(recipe.spec());
+        assertThat(server.seen).isEmpty();
+    }
+
+    @Test
+    void aRunResumesWithALocalCopyButNotWithAnotherCommit() {
+        FixedRecipeKeys run = science(SFT);
+        server.push("main", SECOND, files);
+        assertThat(science(SFT.replace(NAME, "model")).differences(run)).isEmpty();
+        assertThat(science(SFT).differences(run))
+                .containsExactly("model.init is " + NAME + "@" + SECOND + ", the run has " + NAME + "@" + FIRST);
+    }
+
+    private FixedRecipeKeys science(String text) {
+        return reader.science(read(reader, text).resolvedYaml(), "resolved", folder);
+    }
+
+    @Test
+    void theModelsOwnTemplateIsTheDefaultBeforeItsWeightsAreThere() {
+        files.put("chat_template.jinja", "{% for m in messages %}[{{ m.content }}]{% endfor %}".getBytes(UTF_8));
+        server.push("main", FIRST, files);
+        assertThat(read(reader, SFT).spec().examples().template()).isEqualTo("model");
+    }
+
+    @Test
+    void everyKeyThatNamesAModelTakesAHubName() {
+        String pipeline = "kind: pipeline\nstages:\n"
+                + "- {kind: pretrain, model: {config: acme/tiny, init: acme/tiny, tokenizer: acme/tiny},"
+                + " data: {train: [{path: s}], sequence_length: 8}, train: {steps: 1, global_batch: 8}}\n"
+                + "- {kind: dpo, dpo: {reference: acme/tiny}, " + REST + "\n"
+                + "- {kind: eval, eval: {tokenizer: acme/tiny@main, tasks: [gsm8k], data: d}}\n";
+        Recipe recipe = read(reader, pipeline);
+        assertThat(recipe.hubModels())
+                .extracting(use -> use.key() + " " + use.part())
+                .containsExactly(
+                        "model.config CONFIG",
+                        "model.init MODEL",
+                        "model.tokenizer TOKENIZER",
+                        "dpo.reference MODEL",
+                        "eval.tokenizer TOKENIZER");
+        assertThat(reader.hubNames(recipe.resolvedYaml(), "resolved", folder)).isEqualTo(recipe.hubModels());
+    }
+
+    @Test
+    void aLocalFolderWinsAndAMistypedOneIsStillAPath() throws IOException {
+        LocalHub.tinyModel(folder.resolve(NAME));
+        assertThat(read(reader, SFT).spec().model().init())
+                .isEqualTo(folder.resolve(NAME).toString());
+        assertThat(server.seen).isEmpty();
+
+        assertThatThrownBy(() -> read(reader, SFT.replace(NAME, "runs/typo")))
+                .isInstanceOf(RecipeException.class)
+                .hasMessageContainingAll("there is no folder " + folder.resolve("runs/typo"), "no public model");
+        Recipe early = read(reader, SFT.replace(NAME, NAME + ", tokenizer: made/later"));
+        assertThat(early.spec().model().tokenizer())
+                .isEqualTo(folder.resolve("made/later").toString());
+        assertThat(RecipeFiles.missing(early)).singleElement().asString().contains("no public model");
+    }
+
+    @Test
+    void theSchedulerAnswersOthersWhileTheHubIsSlow() {
+        server.fault = exchange -> {
+            go.await();
+            return false;
+        };
+        TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
+        TestProbe<JobAnswer> answers = KIT.createTestProbe();
+        JobScheduler.Submit submit = submit(SFT, answers);
+        JobScheduler.Get get = new JobScheduler.Get(new JobId("sft-0001"), answers.ref());
+
+        scheduler(scheduled, Duration.ofMillis(50)).tell(submit);
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).cause())
+                .isEqualTo(JobAnswer.Cause.UNAVAILABLE);
+
+        ActorRef<JobScheduler.Command> scheduler = scheduler(scheduled, SOON);
+        scheduler.tell(submit);
+        scheduler.tell(get);
+        scheduled.expectMessage(SOON, get);
+        go.countDown();
+        scheduled.expectMessage(SOON, submit);
+        assertThat(read(reader.withHub(Hub.cacheOnly(settings)), SFT).resolvedYaml())
+                .contains(FIRST);
+
+        scheduler.tell(submit(SFT.replace(NAME, NAME + "@v9"), answers));
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).reason())
+                .contains("model.init", "no revision v9");
+    }
+
+    private JobScheduler.Submit submit(String text, TestProbe<JobAnswer> answers) {
+        return new JobScheduler.Submit(null, text, "recipe", folder.toString(), null, null, 0, null, answers.ref());
+    }
+
+    private ActorRef<JobScheduler.Command> scheduler(TestProbe<JobScheduler.Command> probe, Duration limit) {
+        return KIT.spawn(HubLookups.before(
+                Behaviors.monitor(JobScheduler.Command.class, probe.ref(), Behaviors.ignore()), settings, limit));
+    }
+
+    @Test
+    void aJobCanBeStoppedWhileItDownloadsAndRunsOnceAllIsThere() {
+        server.fault = exchange -> {
+            if (server.asksForWeights(exchange)) {
+                go.await();
+            }
+            return false;
+        };
+        TestProbe<RunUpdate> updates = KIT.createTestProbe();
+        TestProbe<RunCommand> run = KIT.createTestProbe();
+        ActorRef<RunCommand> first = download(FIRST, updates, run);
+        assertThat(updates.expectMessageClass(RunUpdate.Waiting.class, SOON).reason())
+                .startsWith("downloading " + NAME);
+        first.tell(new RunCommand.Stop());
+        assertThat(result(updates)).isEqualTo(new RunUpdate.Stopped(3));
+        KIT.stop(first);
+
+        download(FIRST, updates, run).tell(new RunCommand.Scale(2));
+        go.countDown();
+        run.expectMessage(SOON, new RunCommand.Scale(2));
+        assertThat(new Hub(settings, HubProgress.NONE)
+                        .folder(new HubName(NAME, FIRST))
+                        .resolve(LocalHub.WEIGHTS))
+                .hasBinaryContent(files.get(LocalHub.WEIGHTS));
+
+        download(SECOND, updates, run);
+        assertThat(result(updates))
+                .isInstanceOf(RunUpdate.Failed.class)
+                .asString()
+                .contains("no revision " + SECOND);
+    }
+
+    @Test
+    void aConfinedJobIsLookedUpAndDownloadedWithoutTheNodesToken() {
+        settings = server.settings(folder.resolve("home"), "HF_TOKEN", "marker");
+        TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
+        TestProbe<JobAnswer> answers = KIT.createTestProbe();
+        JobOwner ada = new JobOwner("ada", 0, 0, "1", true);
+        scheduler(scheduled, SOON)
+                .tell(new JobScheduler.Submit(
+                        null, SFT, "recipe", folder.toString(), null, null, 0, ada, answers.ref()));
+        scheduled.expectMessageClass(JobScheduler.Submit.class, SOON);
+
+        TestProbe<RunCommand> run = KIT.createTestProbe();
+        download(FIRST, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
+        run.expectMessage(SOON, new RunCommand.Scale(2));
+        assertThat(server.downloads()).isNotEmpty();
+        assertThat(server.seen).extracting(LocalHub.Seen::authorization).containsOnlyNulls();
+
+        download(SECOND, KIT.createTestProbe(), run, false);
+        await().atMost(SOON)
+                .until(() -> server.seen.stream().anyMatch(seen -> "Bearer marker".equals(seen.authorization())));
+    }
+
+    private ActorRef<RunCommand> download(String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run) {
+        return download(commit, updates, run, false);
+    }
+
+    private ActorRef<RunCommand> download(
+            String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run, boolean confined) {
+        return KIT.spawn(DownloadingRun.launch(
+                new DownloadRequest(
+                        List.of(new HubUse("model.init", new HubName(NAME, commit), HubPart.MODEL)),
+                        3,
+                        updates.ref(),
+                        () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore()),
+                        confined),
+                settings));
+    }
+
+    private static RunUpdate result(TestProbe<RunUpdate> updates) {
+        RunUpdate update = updates.receiveMessage(SOON);
+        return update instanceof RunUpdate.Waiting ? result(updates) : update;
+    }
+}

@@ -1,0 +1,39 @@
+package org.steelworks.ops.node.wiring;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class NodeApiTest {
+    private static Config with(Map<String, Object> values) {
+        return ConfigFactory.parseMap(values).withFallback(ConfigFactory.defaultReference());
+    }
+
+    @Test
+    void shouldNameThePortThatIsTaken() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> NodeApi.check(with(Map.of("steel.http.port", taken.getLocalPort()))))
+                    .isInstanceOf(NodeFailure.class)
+                    .hasMessageContaining("port " + taken.getLocalPort() + " of 127.0.0.1 cannot be bound")
+                    .hasMessageContaining("--port");
+        }
+        assertThatCode(() -> NodeApi.check(with(Map.of("steel.http.port", 0)))).doesNotThrowAnyException();
+    }
+
+    @Test
+    void shouldNameTheSettingThatNoServerCanHave() {
+        assertThatThrownBy(() -> NodeApi.check(with(Map.of("steel.http.host", "0.0.0.0"))))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("steel.http.host is 0.0.0.0")
+                .hasMessageContaining("127.0.0.1");
+        assertThatThrownBy(() -> NodeApi.check(with(Map.of("steel.http.idle-timeout", "10s"))))
+                .hasMessage("steel.http.idle-timeout is 10000 ms: it must be longer than 15 s");
+    }
+}
