@@ -51,8 +51,7 @@ class SharedMemorySystemTest {
             await("the job says why")
                     .atMost(LabRun.DEADLINE)
                     .pollInterval(Duration.ofSeconds(1))
-                    .untilAsserted(() -> assertThat(
-                                    lab.steel("status", run.dir().getFileName()).out())
+                    .untilAsserted(() -> assertThat(lab.steel("status").out())
                             .contains("/dev/shm of machine-1 is full", "--shm-size"));
             assertThat(run.steps()).isZero();
 
