@@ -83,7 +83,7 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
 --long   the long forms of the tests that have one (.ci/long-tests): hours.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
          Takes less than 20 minutes on 2 cores.
---fault  the tests of fault N of docs/faults.md.'
+--fault  the tests of fault N of docs/internals/faults.md.'
     while [ $# -gt 0 ]; do
         case $1 in
             --goldens)
@@ -108,7 +108,7 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
                 shift
                 ;;
             --fault)
-                [ $# -ge 2 ] || fail "--fault needs a number of docs/faults.md" 2
+                [ $# -ge 2 ] || fail "--fault needs a number of docs/internals/faults.md" 2
                 mode=fault fault=$2
                 shift 2
                 ;;
@@ -203,7 +203,7 @@ long_tests() {
 
 # Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.
 fault_tests() {
-    case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/faults.md" 2 ;; esac
+    case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/internals/faults.md" 2 ;; esac
     # shellcheck disable=SC2016
     found=$(cd "$home" && grep -rl '^ *@Faults(' -- */src/test/java | xargs awk -v fault="$fault" '
         /^ *@Faults\(/ { marked = $0 ~ "[^0-9]" fault "[^0-9]" }
@@ -214,7 +214,7 @@ fault_tests() {
             else if ($1 == "void") test = test "#" substr($2, 1, index($2, "(") - 1)
             print path[1], test
         }')
-    [ -n "$found" ] || fail "--fault $fault: docs/faults.md has no such fault" 4
+    [ -n "$found" ] || fail "--fault $fault: docs/internals/faults.md has no such fault" 4
     maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \
         "-Dtest=$(printf '%s\n' "$found" | cut -d' ' -f2 | sort -u | paste -sd,)" -Dsurefire.failIfNoSpecifiedTests=false \
         "-Dsteel.faults=$fault" "$@" test

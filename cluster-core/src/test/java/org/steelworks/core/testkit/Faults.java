@@ -5,7 +5,10 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The rows of docs/faults.md that a test makes happen. {@code steel test --fault N} finds it by this, if it stands on one line. */
+/**
+ * The rows of docs/internals/faults.md that a test causes. {@code steel test --fault N} finds the test by this
+ * annotation, which must be on one line.
+ */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
 public @interface Faults {

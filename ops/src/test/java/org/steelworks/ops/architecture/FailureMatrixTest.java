@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every numbered fault has its row in docs/faults.md, and a test that bears its number. */
+/** Every numbered fault has its row in docs/internals/faults.md, and a test that bears its number. */
 class FailureMatrixTest {
     private static final List<Integer> ALL =
             IntStream.rangeClosed(1, 71).boxed().toList();
@@ -23,7 +23,7 @@ class FailureMatrixTest {
 
     @Test
     void shouldHaveARowForEachFault() throws IOException {
-        assertThat(numbers(ROW, HOME.resolve("docs/faults.md"))).containsExactlyElementsOf(ALL);
+        assertThat(numbers(ROW, HOME.resolve("docs/internals/faults.md"))).containsExactlyElementsOf(ALL);
     }
 
     @Test

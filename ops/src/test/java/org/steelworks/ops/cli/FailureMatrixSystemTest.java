@@ -20,7 +20,7 @@ import org.steelworks.core.testkit.Faults;
 
 /**
  * One run in a lab with default settings suffers the {@link LabFaults} in turn, and ends with the bits of a calm one. Prints the times
- * that docs/faults.md has. {@code -Dsteel.faults=12,35} chooses rows, {@code all} takes all.
+ * that docs/internals/faults.md has. {@code -Dsteel.faults=12,35} chooses rows, {@code all} takes all.
  *
  * <p>The short forms are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */

@@ -21,10 +21,7 @@ import org.steelworks.core.testkit.ReferencePage;
 class ManualTest {
     /** Exempt from the checks of wording and line length. Remove a page when it is rewritten, and add none. */
     private static final Set<String> NOT_REWRITTEN =
-            Set.of("docs/api.md", "docs/benchmarks.md", "docs/faults.md", "docs/machines.md", "docs/operations.md");
-
-    /** Former locations of pages, to which the pages above still link. */
-    private static final Pattern MOVED = Pattern.compile("decisions/00[0-3].*|timeouts\\.md.*");
+            Set.of("docs/reference/api.md", "docs/reference/benchmarks.md", "docs/internals/faults.md", "docs/guides/cluster.md", "docs/guides/operations.md");
 
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
 
@@ -115,10 +112,7 @@ class ManualTest {
         for (Page.Line line : page.lines()) {
             for (MatchResult link : LINK.matcher(line.prose()).results().toList()) {
                 String target = link.group(1);
-                boolean exempt = target.matches("[a-z]+:.*")
-                        || (NOT_REWRITTEN.contains(page.name())
-                                && MOVED.matcher(target).matches());
-                if (!exempt && !resolves(Page.HOME.resolve(page.name()), target)) {
+                if (!target.matches("[a-z]+:.*") && !resolves(Page.HOME.resolve(page.name()), target)) {
                     broken.add(page.at(line) + target);
                 }
             }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "A ratio is steel's figure divided by the baseline's, taken within each pair; the median of the pairs is"
-                    + " printed. docs/benchmarks.md tells how the figures are made and what was found."
+                    + " printed. docs/reference/benchmarks.md tells how the figures are made and what was found."
         })
 public final class BenchCommand implements Runnable {
     @Spec
