@@ -57,14 +57,23 @@ public final class PythonText {
     /** {@code str.strip()}. */
     public static String strip(String text) {
         int start = 0;
-        int end = text.length();
-        while (start < end && PythonCharacters.isSpace(text.charAt(start))) {
+        while (start < text.length() && PythonCharacters.isSpace(text.charAt(start))) {
             start++;
         }
+        return text.substring(start, trimmedEnd(text, start));
+    }
+
+    /** {@code str.rstrip()}. */
+    public static String stripTrailing(String text) {
+        return text.substring(0, trimmedEnd(text, 0));
+    }
+
+    private static int trimmedEnd(String text, int start) {
+        int end = text.length();
         while (end > start && PythonCharacters.isSpace(text.charAt(end - 1))) {
             end--;
         }
-        return text.substring(start, end);
+        return end;
     }
 
     /**

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.steelworks.eval.task.PythonSpaces;
+import org.steelworks.text.PythonText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -15,7 +15,7 @@ record ContextTokens(int[] context, List<int[]> continuations) {
 
     /** @throws IOException where the tokenizer leaves nothing for a continuation */
     static ContextTokens of(String text, List<String> continuations, Tokenizer words) throws IOException {
-        String context = PythonSpaces.stripTrailing(text);
+        String context = PythonText.stripTrailing(text);
         int[] ids = words.encodePrompt(context);
         List<int[]> rests = new ArrayList<>();
         for (String continuation : continuations) {

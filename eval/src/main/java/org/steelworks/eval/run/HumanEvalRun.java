@@ -7,52 +7,46 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.sandbox.PythonSandbox;
 import org.steelworks.eval.sandbox.Verdict;
-import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.HumanEvalFile;
 import org.steelworks.eval.task.CodeProblem;
 import org.steelworks.eval.task.answer.CodeAnswer;
 import org.steelworks.eval.task.answer.Found;
 
 /** Functions of HumanEval, written in a chat: right is what passes its test, with one try each. */
-final class HumanEvalRun implements TaskRun {
+final class HumanEvalRun {
     static final String NAME = "humaneval_chat";
     private static final int TOKENS = 1024;
 
-    private record Sample(CodeProblem problem, WrittenAnswer.Question question) {}
-
-    private final PythonSandbox sandbox;
-    private final WrittenAnswer answers;
-    private final long available;
-    private final List<Sample> samples;
-
-    private HumanEvalRun(PythonSandbox sandbox, WrittenAnswer answers, long available, List<Sample> samples) {
-        this.sandbox = sandbox;
-        this.answers = answers;
-        this.available = available;
-        this.samples = samples;
-    }
+    private HumanEvalRun() {}
 
     /**
      * Reads the problems and makes all prompts.
      *
      * @throws IOException also where programs cannot be run here, or the set's own solutions do not pass
      */
-    static HumanEvalRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers) throws IOException {
+    static TaskRun open(Path data, LanguageModel model, EvalSpec spec, PromptMappers mappers) throws IOException {
         List<CodeProblem> all = HumanEvalFile.problems(data);
         List<CodeProblem> chosen = all.subList(0, (int) Math.min(spec.limit(), all.size()));
         PythonSandbox sandbox = PythonSandbox.open();
         requireSolutions(chosen, sandbox);
         WrittenAnswer answers = new WrittenAnswer(model, TOKENS);
-        List<Sample> samples = new ArrayList<>();
+        List<ChatProblemRun.Problem> samples = new ArrayList<>();
         for (CodeProblem problem : chosen) {
-            samples.add(
-                    new Sample(problem, answers.question(problem.text(), text -> mappers.map(problem.question(text)))));
+            ObjectNode doc = JsonNodeFactory.instance
+                    .objectNode()
+                    .put("task_id", problem.id())
+                    .put("prompt", problem.prompt())
+                    .put("entry_point", problem.function())
+                    .put("canonical_solution", problem.solution())
+                    .put("test", problem.test());
+            WrittenAnswer.Question question =
+                    answers.question(problem.text(), text -> mappers.map(problem.question(text)));
+            samples.add(new ChatProblemRun.Problem(doc, problem.solution(), question));
         }
-        return new HumanEvalRun(sandbox, answers, all.size(), samples);
+        return new ChatProblemRun(NAME, answers, 0, all.size(), samples, line -> judge(List.of(line), sandbox));
     }
 
     /** Where right programs fail, what a model writes would fail for the same reason. */
@@ -70,38 +64,6 @@ final class HumanEvalRun implements TaskRun {
             throw new IOException("the data's own solutions do not pass on this machine, so no model is asked: "
                     + String.join(", ", failed) + "; fetch the data again, or try when the machine has less to do");
         }
-    }
-
-    @Override
-    public String name() {
-        return NAME;
-    }
-
-    @Override
-    public long samples() {
-        return samples.size();
-    }
-
-    @Override
-    public String promptHash(long sample) {
-        return SampleLine.sha256(samples.get((int) sample).question().text());
-    }
-
-    @Override
-    public ObjectNode compute(long number, BooleanSupplier cancelled) throws IOException {
-        Sample sample = samples.get((int) number);
-        CodeProblem problem = sample.problem();
-        ObjectNode doc = JsonNodeFactory.instance
-                .objectNode()
-                .put("task_id", problem.id())
-                .put("prompt", problem.prompt())
-                .put("entry_point", problem.function())
-                .put("canonical_solution", problem.solution())
-                .put("test", problem.test());
-        ObjectNode line = SampleLine.of(number, doc, problem.solution(), promptHash(number));
-        answers.write(sample.question(), line, cancelled);
-        judge(List.of(line), sandbox);
-        return line;
     }
 
     /**
@@ -131,20 +93,5 @@ final class HumanEvalRun implements TaskRun {
             WrittenAnswer.verdict(lines.get(i), code.answer(), code.rule(), code.found(), verdict.passed());
             lines.get(i).put("verdict", verdict.text());
         }
-    }
-
-    @Override
-    public TaskScore score(List<ObjectNode> lines) {
-        return WrittenAnswer.score(NAME, NAME, lines, available, 0);
-    }
-
-    @Override
-    public ObjectNode settings() {
-        return WrittenAnswer.settings(NAME, "test", 0, samples.get(0).question());
-    }
-
-    @Override
-    public void close() {
-        // holds nothing but memory
     }
 }

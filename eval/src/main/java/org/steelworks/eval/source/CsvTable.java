@@ -1,89 +1,47 @@
 package org.steelworks.eval.source;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVParser;
+import org.apache.commons.csv.CSVRecord;
 
-/**
- * Rows of a table in text: fields may be quoted, quotes inside are doubled, quoted fields may hold line breaks. Fields are taken
- * literally, blank lines are passed over.
- */
+/** The rows of a CSV text, with their line numbers. Fields are not trimmed, and blank lines are skipped. */
 final class CsvTable {
+    /** Hides a carriage return without a line feed, which is field content here, from the parser. Valid text never has this. */
+    private static final String LONE_CR = "\uD800\uD800";
+
     private CsvTable() {}
 
     /** A row and the line it begins on, from 1. */
     record Row(int line, List<String> fields) {}
 
     /** All rows of a text, the first one too. */
-    static List<Row> rows(Path file, String text, char separator) throws InvalidTaskData {
-        return new Parser(file, text, separator).rows();
-    }
-
-    private static final class Parser {
-        private final Path file;
-        private final String text;
-        private final char separator;
-        private int at;
-        private int line = 1;
-
-        Parser(Path file, String text, char separator) {
-            this.file = file;
-            this.text = text;
-            this.separator = separator;
-        }
-
-        List<Row> rows() throws InvalidTaskData {
-            List<Row> rows = new ArrayList<>();
-            while (at < text.length()) {
-                int begins = line;
-                List<String> fields = row();
+    static List<Row> rows(Path file, String text, char separator) throws IOException {
+        CSVFormat format = CSVFormat.RFC4180
+                .builder()
+                .setDelimiter(separator)
+                .setTrailingData(true)
+                .get();
+        List<Row> rows = new ArrayList<>();
+        int line = 1;
+        try (CSVParser parser = CSVParser.parse(text.replaceAll("\r(?!\n|\\z)", LONE_CR), format)) {
+            for (CSVRecord record : parser) {
+                List<String> fields = record.stream()
+                        .map(field -> field.replace(LONE_CR, "\r"))
+                        .toList();
                 if (fields.size() > 1 || !fields.get(0).isBlank()) {
-                    rows.add(new Row(begins, fields));
+                    rows.add(new Row(line, fields));
                 }
+                line = (int) parser.getCurrentLineNumber() + 1;
             }
-            return rows;
+        } catch (UncheckedIOException e) {
+            throw new InvalidTaskData(
+                    file + ", line " + line + ": a quoted field is not closed; add the missing \"", e.getCause());
         }
-
-        private List<String> row() throws InvalidTaskData {
-            List<String> fields = new ArrayList<>();
-            do {
-                fields.add(at < text.length() && text.charAt(at) == '"' ? quoted() : plain());
-            } while (at < text.length() && text.charAt(at++) == separator);
-            return fields;
-        }
-
-        /** Up to the next separator or line end; leaves the separator, and one line feed, to the caller. */
-        private String plain() {
-            int from = at;
-            while (at < text.length() && text.charAt(at) != separator && text.charAt(at) != '\n') {
-                at++;
-            }
-            String field = text.substring(from, at);
-            return endOfLine() && field.endsWith("\r") ? field.substring(0, field.length() - 1) : field;
-        }
-
-        private boolean endOfLine() {
-            if (at < text.length() && text.charAt(at) == separator) {
-                return false;
-            }
-            line++;
-            return true;
-        }
-
-        private String quoted() throws InvalidTaskData {
-            int begins = line;
-            StringBuilder field = new StringBuilder();
-            for (at++; at < text.length(); at++) {
-                char c = text.charAt(at);
-                if (c == '"' && (at + 1 == text.length() || text.charAt(at + 1) != '"')) {
-                    at++;
-                    return field.append(plain()).toString();
-                }
-                at += c == '"' ? 1 : 0;
-                line += c == '\n' ? 1 : 0;
-                field.append(c);
-            }
-            throw new InvalidTaskData(file + ", line " + begins + ": a quoted field is not closed; add the missing \"");
-        }
+        return rows;
     }
 }

@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.steelworks.eval.task.answer.PythonText;
+import org.steelworks.eval.task.answer.PythonSource;
+import org.steelworks.text.PythonText;
 
 /**
  * A Python function to write, as HumanEval has them.
@@ -49,7 +50,7 @@ public record CodeProblem(String id, String prompt, String function, String solu
     }
 
     private static Matcher head(String prompt, String function) {
-        String space = "[" + PythonText.SPACE + "]";
+        String space = "[" + PythonSource.SPACE + "]";
         return Pattern.compile("def" + space + "+(" + function + ".*?):" + space + "*\\n", Pattern.UNIX_LINES)
                 .matcher(prompt);
     }

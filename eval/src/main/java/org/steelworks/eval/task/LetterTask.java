@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.text.PythonText;
 
 /**
  * The ways in which exams are asked by letters: the answer is the letter that the model finds most likely behind the question.
@@ -102,7 +103,7 @@ public enum LetterTask {
 
     /** A question, up to where the answer follows. */
     public String question(ChoiceItem item) {
-        String question = style == Style.LM_EVAL ? PythonSpaces.strip(item.question()) : item.question();
+        String question = style == Style.LM_EVAL ? PythonText.strip(item.question()) : item.question();
         StringBuilder text = new StringBuilder(wording.lead).append(question);
         for (int i = 0; i < item.options().size(); i++) {
             text.append('\n')

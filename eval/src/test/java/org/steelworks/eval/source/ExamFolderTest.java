@@ -61,6 +61,15 @@ class ExamFolderTest {
     }
 
     @Test
+    void keepsLoneCarriageReturnsStrayQuotesAndSpacesInFields() throws IOException {
+        List<ChoiceItem> questions = questions(HEADER + "0,one\rtwo,\"a\" b,5\", c ,d,A\n1,three,a,b,c,d,B\n");
+
+        assertThat(questions.get(0).question()).isEqualTo("one\rtwo");
+        assertThat(questions.get(0).options()).containsExactly("a b", "5\"", " c ", "d");
+        assertThat(questions.get(1).source()).endsWith("arts.csv, line 3");
+    }
+
+    @Test
     void missingFilesAreNamed() throws IOException {
         assertThatThrownBy(() -> cmmlu(0))
                 .isInstanceOf(NoSuchFileException.class)

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.text.PythonText;
 
 /** Prompts against those that lm-eval 0.4.13 and Steel-LLM's evaluation make of the same invented questions. */
 class LetterTaskTest {
@@ -44,9 +45,10 @@ class LetterTaskTest {
         // the characters for which Python's str.isspace() is true, and some for which it is not
         String spaces =
                 "\t\n\u000B\f\r\u001C\u001D\u001E\u001F \u0085\u00A0\u1680\u2000\u2007\u200A\u2028\u2029\u202F\u205F\u3000";
-        assertThat(PythonSpaces.strip(spaces + "a b" + spaces)).isEqualTo("a b");
-        assertThat(PythonSpaces.strip("\u200Ba\uFEFF")).isEqualTo("\u200Ba\uFEFF");
-        assertThat(PythonSpaces.strip(spaces)).isEmpty();
+        assertThat(PythonText.strip(spaces + "a b" + spaces)).isEqualTo("a b");
+        assertThat(PythonText.strip("\u200Ba\uFEFF")).isEqualTo("\u200Ba\uFEFF");
+        assertThat(PythonText.strip(spaces)).isEmpty();
+        assertThat(PythonText.stripTrailing(" a b" + spaces)).isEqualTo(" a b");
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.steelworks.eval.task.answer;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.text.PythonText;
 
 /** The body of a Python function that an answer to a problem of HumanEval holds. */
 public final class CodeAnswer {
@@ -18,7 +19,7 @@ public final class CodeAnswer {
      * @param function name of the function that was asked for
      */
     public static Found of(String response, String function) {
-        String wanted = "def[" + PythonText.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;
+        String wanted = "def[" + PythonSource.SPACE + "]+" + Pattern.quote(function) + NAME_AND_ARGUMENTS;
         Matcher fenced =
                 pattern("```(?:[Pp]ython\\n)?.*?" + wanted + "(.*?)\\n```").matcher(response);
         if (fenced.find()) {
@@ -34,7 +35,7 @@ public final class CodeAnswer {
         }
         return PythonText.strip(response).isEmpty()
                 ? new Found(response, Similarity.NONE)
-                : new Found(PythonText.indent(response, "    "), "whole answer as the body");
+                : new Found(PythonSource.indent(response, "    "), "whole answer as the body");
     }
 
     private static Pattern pattern(String text) {

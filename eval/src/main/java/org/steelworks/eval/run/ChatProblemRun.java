@@ -1,0 +1,58 @@
+package org.steelworks.eval.run;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.steelworks.eval.score.TaskScore;
+
+/**
+ * A benchmark without subjects, whose problems the model answers in a chat.
+ *
+ * @param available problems in the data set, which may be more than the samples
+ */
+record ChatProblemRun(
+        String name, WrittenAnswer answers, int fewShot, long available, List<Problem> problems, Grader grader)
+        implements TaskRun {
+    /** A prompt, with the {@code doc} and {@code target} of its line in the samples file. */
+    record Problem(ObjectNode doc, String target, WrittenAnswer.Question question) {}
+
+    /** Adds the verdict to a line that has the problem and the model's answer. */
+    interface Grader {
+        void grade(ObjectNode line) throws IOException;
+    }
+
+    @Override
+    public long samples() {
+        return problems.size();
+    }
+
+    @Override
+    public String promptHash(long sample) {
+        return SampleLine.sha256(problems.get((int) sample).question().text());
+    }
+
+    @Override
+    public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
+        Problem problem = problems.get((int) sample);
+        ObjectNode line = SampleLine.of(sample, problem.doc().deepCopy(), problem.target(), promptHash(sample));
+        answers.write(problem.question(), line, cancelled);
+        grader.grade(line);
+        return line;
+    }
+
+    @Override
+    public TaskScore score(List<ObjectNode> lines) {
+        return WrittenAnswer.score(name, name, lines, available, fewShot);
+    }
+
+    @Override
+    public ObjectNode settings() {
+        return WrittenAnswer.settings(name, "test", fewShot, problems.get(0).question());
+    }
+
+    @Override
+    public void close() {
+        // holds nothing but memory
+    }
+}
