@@ -9,7 +9,7 @@ import org.steelworks.ops.cli.client.VerifyFollower;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
-import org.steelworks.ops.jobs.replay.LedgerReplay;
+import org.steelworks.ops.jobs.verify.LedgerReplay;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;

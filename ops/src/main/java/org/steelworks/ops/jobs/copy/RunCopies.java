@@ -48,7 +48,7 @@ public final class RunCopies {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
     /** Time without a byte after which a transfer has failed. A disk that flushes its cache may block writers for minutes. */
     private static final Duration STALL = Duration.ofMinutes(10);
-    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link StallLimit} ended. */
+    /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
     private static final Duration LONGEST_ASK = Duration.ofDays(30);
 
     private final ActorSystem<?> system;
@@ -196,7 +196,7 @@ public final class RunCopies {
         String name = CheckpointFacts.temporaryFolder(saved.step()) + "/" + saved.file();
         Path file = checkpoints(saved.run()).resolve(name);
         return host(saved.run())
-                .thenCompose(host -> StallLimit.upload(
+                .thenCompose(host -> UploadWatchdog.upload(
                         FileIO.fromPath(file, RunFilesHost.CHUNK_BYTES),
                         STALL,
                         bytes -> AskPattern.<ToHost, Stored>ask(

@@ -14,8 +14,9 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.VerificationSpec;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.replay.LedgerReplay;
-import org.steelworks.ops.jobs.replay.ReplayPlan;
+import org.steelworks.ops.jobs.verify.LedgerReplay;
+import org.steelworks.ops.jobs.verify.ReplayPlan;
+import org.steelworks.ops.jobs.verify.VerifiedPart;
 
 /**
  * Files of a verification's job: {@code recipe.resolved.yaml}, {@code verification.yaml} with the last step as it was at the

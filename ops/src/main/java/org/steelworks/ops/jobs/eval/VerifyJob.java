@@ -19,7 +19,9 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
 import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.replay.ReplayPlan.Part;
+import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
+import org.steelworks.ops.jobs.verify.VerifiedPart;
+import org.steelworks.ops.jobs.verify.VerifyTracker;
 
 /**
  * A job of kind {@code verify}: has processes on the cluster's machines compute parts of a run's steps again and compare them with

@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.VerificationSpec;
 import org.steelworks.ops.jobs.eval.EvalMain.Ask;
-import org.steelworks.ops.jobs.replay.LedgerReplay;
+import org.steelworks.ops.jobs.verify.LedgerReplay;
+import org.steelworks.ops.jobs.verify.VerifiedPart;
 
 /** What an {@link EvalMain} does for a verification: it computes parts of a run's steps again, one after another. */
 final class VerifyWork {

@@ -24,7 +24,7 @@ import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.jobs.finetune.Workload;
 import org.steelworks.ops.jobs.machine.CudaDevices;
-import org.steelworks.ops.jobs.replay.RunStateSource;
+import org.steelworks.ops.jobs.verify.RunStateSource;
 
 /** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
 public final class PaceProbe {

@@ -17,8 +17,8 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.eval.EvalScores;
-import org.steelworks.ops.jobs.eval.VerifiedPart;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
+import org.steelworks.ops.jobs.verify.VerifiedPart;
 
 /** Jobs: submit, list, look at, stop, resume, scale, change the priority, delete. */
 final class JobRoutes {

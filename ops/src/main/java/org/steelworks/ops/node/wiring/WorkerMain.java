@@ -26,7 +26,7 @@ import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.worker.WorkerEngine;
 import org.steelworks.gpu.worker.WorkerParts;
 import org.steelworks.ops.jobs.finetune.AnswerJudge;
-import org.steelworks.ops.jobs.replay.RunStateSource;
+import org.steelworks.ops.jobs.verify.RunStateSource;
 import org.steelworks.ops.node.process.ProcessLimits;
 import org.steelworks.ops.node.process.WorkerProcess;
 import sun.misc.Signal;

@@ -11,7 +11,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.jobs.eval.VerifiedPart;
+import org.steelworks.ops.jobs.verify.VerifiedPart;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 class EvaluationPageTest {

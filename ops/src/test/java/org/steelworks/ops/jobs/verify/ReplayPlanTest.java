@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.replay;
+package org.steelworks.ops.jobs.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -14,7 +14,7 @@ import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-class StallLimitTest {
+class UploadWatchdogTest {
     private static final ActorTestKit KIT =
             ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
     private static final Duration STALL = Duration.ofSeconds(1);
@@ -31,7 +31,7 @@ class StallLimitTest {
 
     @Test
     void anUploadThatMovesMayTakeLongerThanTheLimit() {
-        assertThat(StallLimit.<Integer>upload(bytes(40), STALL, source -> source.throttle(1, Duration.ofMillis(50))
+        assertThat(UploadWatchdog.<Integer>upload(bytes(40), STALL, source -> source.throttle(1, Duration.ofMillis(50))
                         .runFold(0, (sum, chunk) -> sum + chunk.size(), KIT.system())))
                 .succeedsWithin(DEADLINE)
                 .isEqualTo(40);
@@ -39,7 +39,7 @@ class StallLimitTest {
 
     @Test
     void aReceiverThatTakesNoBytesFailsTheUpload() {
-        assertThat(StallLimit.<Integer>upload(bytes(1000), STALL, source -> {
+        assertThat(UploadWatchdog.<Integer>upload(bytes(1000), STALL, source -> {
                     source.runWith(Sink.queue(), KIT.system());
                     return new CompletableFuture<>();
                 }))
@@ -50,7 +50,7 @@ class StallLimitTest {
 
     @Test
     void aReceiverThatNeverAnswersFailsTheUpload() {
-        assertThat(StallLimit.<Integer>upload(bytes(1), STALL, source -> {
+        assertThat(UploadWatchdog.<Integer>upload(bytes(1), STALL, source -> {
                     source.run(KIT.system());
                     return new CompletableFuture<>();
                 }))

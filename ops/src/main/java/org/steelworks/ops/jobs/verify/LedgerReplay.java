@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.replay;
+package org.steelworks.ops.jobs.verify;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

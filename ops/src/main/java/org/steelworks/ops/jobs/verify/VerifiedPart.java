@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.eval;
+package org.steelworks.ops.jobs.verify;
 
 import java.util.List;
 import org.steelworks.core.reason.Reason;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.eval;
+package org.steelworks.ops.jobs.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
-import org.steelworks.ops.jobs.replay.ReplayPlan.Part;
+import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
 
 class VerifyTrackerTest {
     private static final Fingerprint ONE = new Fingerprint(Map.of("threads", "1"));

@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.eval;
+package org.steelworks.ops.jobs.verify;
 
 import java.util.Collection;
 import java.util.HashMap;
@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.steelworks.core.generation.Fingerprint;
-import org.steelworks.ops.jobs.replay.ReplayPlan.Part;
+import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
 
 /**
  * Which parts of a range of steps are verified, and which process has which of the others. A process gets a part only where it
  * computes the part's bits. Behind the first difference nothing is of interest.
  */
-final class VerifyTracker {
+public final class VerifyTracker {
     private final TreeMap<Long, Part> waiting = new TreeMap<>();
     private final Map<String, Part> working = new HashMap<>();
     /** Steps of the part in work that are computed, by process. */
@@ -31,7 +31,7 @@ final class VerifyTracker {
      * @param parts of the range
      * @param had those that were verified before; others are forgotten
      */
-    VerifyTracker(List<Part> parts, List<VerifiedPart> had) {
+    public VerifyTracker(List<Part> parts, List<VerifiedPart> had) {
         total = parts.stream().mapToLong(Part::steps).sum();
         for (Part part : parts) {
             Optional<VerifiedPart> before = had.stream()
@@ -48,7 +48,7 @@ final class VerifyTracker {
     }
 
     /** Gives the first part that waits for such a process; empty where it has one, or none waits. */
-    Optional<Part> deal(String process, Fingerprint here) {
+    public Optional<Part> deal(String process, Fingerprint here) {
         if (working.containsKey(process)) {
             return Optional.empty();
         }
@@ -63,7 +63,7 @@ final class VerifyTracker {
     }
 
     /** Why such a process is of no use, a sentence: it computes other bits than all parts that are left; empty where it helps. */
-    Optional<String> useless(Fingerprint here) {
+    public Optional<String> useless(Fingerprint here) {
         boolean helps = working.values().stream()
                 .anyMatch(part -> difference(part, here).isEmpty());
         List<Optional<String>> reasons = wanted(waiting.values()).stream()
@@ -85,19 +85,19 @@ final class VerifyTracker {
     }
 
     /** What a process has in work. */
-    Optional<Part> owed(String process) {
+    public Optional<Part> owed(String process) {
         return Optional.ofNullable(working.get(process));
     }
 
     /** The process has computed so many steps of its part. */
-    void computed(String process, long steps) {
+    public void computed(String process, long steps) {
         if (working.containsKey(process)) {
             computed.put(process, Math.min(steps, working.get(process).steps()));
         }
     }
 
     /** Takes a verdict in; false where the process does not owe it: it was lost or is known. */
-    boolean verified(String process, VerifiedPart verdict) {
+    public boolean verified(String process, VerifiedPart verdict) {
         Part part = working.get(process);
         if (part == null || part.from() != verdict.from() || part.to() != verdict.to()) {
             return false;
@@ -112,7 +112,7 @@ final class VerifyTracker {
     }
 
     /** The process is gone: another one begins its part anew. */
-    void lost(String process) {
+    public void lost(String process) {
         Part part = working.remove(process);
         computed.remove(process);
         if (part != null) {
@@ -124,7 +124,7 @@ final class VerifyTracker {
      * No machine that is there now computes what waits, for this reason: chapters of which nothing was computed yet are passed
      * over, where there are others. Of those, the machine that did will come back.
      */
-    void passOver(String reason) {
+    public void passOver(String reason) {
         for (Part part : List.copyOf(waiting.values())) {
             if (some() && !begun.contains(part.chapter().number())) {
                 waiting.remove(part.from());
@@ -142,41 +142,41 @@ final class VerifyTracker {
     }
 
     /** Parts that nobody has and somebody should. */
-    int waiting() {
+    public int waiting() {
         return wanted(waiting.values()).size();
     }
 
     /** Whether the verdict is known: nothing before the first difference, or before the end, is left. */
-    boolean decided() {
+    public boolean decided() {
         return wanted(waiting.values()).isEmpty() && wanted(working.values()).isEmpty();
     }
 
     /** The part with the first step that differs, as far as is known. */
-    Optional<VerifiedPart> firstDifference() {
+    public Optional<VerifiedPart> firstDifference() {
         return verified.values().stream()
                 .filter(part -> part.difference() != null)
                 .findFirst();
     }
 
     /** Whether some part was computed again. */
-    boolean some() {
+    public boolean some() {
         return !begun.isEmpty();
     }
 
     /** All verdicts, in order. */
-    List<VerifiedPart> verdicts() {
+    public List<VerifiedPart> verdicts() {
         return List.copyOf(verified.values());
     }
 
     /** Steps that are computed again or passed over. */
-    long done() {
+    public long done() {
         return verified.values().stream()
                         .mapToLong(part -> part.to() - part.from() + 1)
                         .sum()
                 + computed.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    long total() {
+    public long total() {
         return total;
     }
 }

@@ -10,11 +10,11 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /** Ends an upload that has stopped moving. An upload that moves may take any time. */
-final class StallLimit {
+final class UploadWatchdog {
     /** The receiver's disk may be this many times slower than the link, and all bytes may still be in its page cache. */
     private static final int SYNC_FACTOR = 10;
 
-    private StallLimit() {}
+    private UploadWatchdog() {}
 
     /**
      * The receiver's answer to an upload. Fails when the receiver takes no bytes for {@code stall}, or does not answer after
