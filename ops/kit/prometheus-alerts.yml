@@ -1,5 +1,5 @@
 # Rules for Prometheus: what needs a person. steel_attention has the cluster's own judgement, with a kind for each row of the table in
-# docs/guides/operations.md; the rest sees what a cluster that is gone cannot say.
+# docs/guides/monitoring.md; the rest sees what a cluster that is gone cannot say.
 groups:
   - name: steelworks
     rules:

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -19,10 +18,6 @@ import org.steelworks.core.testkit.ReferencePage;
 
 /** Links, wording and line length of all Markdown files. */
 class ManualTest {
-    /** Exempt from the checks of wording and line length. Remove a page when it is rewritten, and add none. */
-    private static final Set<String> NOT_REWRITTEN =
-            Set.of("docs/reference/api.md", "docs/reference/benchmarks.md", "docs/internals/faults.md", "docs/guides/cluster.md", "docs/guides/operations.md");
-
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
 
     @Test
@@ -57,7 +52,7 @@ class ManualTest {
     @Test
     void shouldUseStandardWords() throws IOException {
         List<String> uses = new ArrayList<>();
-        for (Page page : rewritten()) {
+        for (Page page : Page.all()) {
             if (!page.generated()) {
                 String prose = page.lines().stream().map(Page.Line::prose).collect(Collectors.joining("\n"));
                 BannedWords.in(prose).forEach(use -> uses.add(page.name() + ": " + use));
@@ -78,7 +73,7 @@ class ManualTest {
     @Test
     void shouldWrapLinesOutsideTables() throws IOException {
         List<String> tooLong = new ArrayList<>();
-        for (Page page : rewritten()) {
+        for (Page page : Page.all()) {
             page.lines().stream()
                     .filter(line -> line.text().length() > ReferencePage.WIDTH)
                     .filter(line -> !line.text().startsWith("|"))
@@ -99,12 +94,6 @@ class ManualTest {
     void shouldQuoteExampleRecipesExactly(String page, String recipe) throws IOException {
         assertThat(Files.readString(Page.HOME.resolve(page)))
                 .contains(Files.readString(Page.HOME.resolve("docs/examples").resolve(recipe)));
-    }
-
-    private static List<Page> rewritten() throws IOException {
-        return Page.all().stream()
-                .filter(page -> !NOT_REWRITTEN.contains(page.name()))
-                .toList();
     }
 
     private static List<String> brokenLinks(Page page) throws IOException {
