@@ -51,7 +51,7 @@ def job_with_checkpoint(steel: str, work: Path, node: "subprocess.Popen[bytes]")
         if node.poll() is not None:
             sys.exit("the node did not start")
         time.sleep(1)
-    os.environ["STEEL_TOKEN"] = (work / "node/token").read_text().strip()
+    os.environ["STEEL_TOKEN"] = (work / "node/state/token").read_text().strip()
     (work / "shards").mkdir()
     (work / "shards/unused.bin").touch()
     (work / "config.json").write_text(json.dumps(CONFIG))
@@ -102,8 +102,10 @@ def main() -> None:
         work = Path(folder).resolve()
         (work / "static").mkdir()
         os.environ["XDG_CONFIG_HOME"] = str(work)
+        run(options.steel, "cert", "init", "--host", "127.0.0.1", "--dir", work / "certs")
+        join = str(work / "certs/node-1.join")
         commands = [
-            [options.steel, "up", "--workers", "0", "--dir", str(work / "node")],
+            [options.steel, "node", "--join", join, "--workers", "0", "--dir", str(work / "node")],
             [sys.executable, "-m", "http.server", "-b", "127.0.0.1", "-d", str(work / "static"), str(STATIC_PORT)],
         ]
         servers = [subprocess.Popen(command, stdout=sys.stderr) for command in commands]

@@ -57,7 +57,7 @@ def measure(steel: str, mib: int, rates: list[str], server: str, client: str) ->
         run(f"ip -n {space} addr add {address}/24 dev wire")
         run(f"ip -n {space} link set wire up")
         run(f"ip -n {space} link set lo up")
-    run(f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={SERVER} -keyout sink.pem -out sink.pem")
+    run(f"openssl req -x509 -newkey ed25519 -nodes -subj /CN={SERVER} -keyout sink.pem -out sink.pem")
     run("env", steel, "cert", "init", "--host", SERVER)
     Path("job.yaml").write_text("kind: prepare\nprepare: {in: data.jsonl}\n")
     inside = ["ip", "netns", "exec", server]
