@@ -25,14 +25,17 @@ import picocli.CommandLine.UnmatchedArgumentException;
         name = "steel",
         mixinStandardHelpOptions = true,
         versionProvider = VersionCommand.Provider.class,
-        description = "Language models from scratch on a fault-tolerant actor cluster.",
+        description = "Fault-tolerant, deterministic training, fine-tuning, evaluation and inference for small"
+                + " language models.",
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
-            "steel test [--goldens DIR] runs the tests of the project; steel test --real those with a real model.",
-            "A model or tokenizer may be a hub name, owner/name[@revision]. It is downloaded once, into the cache of"
-                    + " huggingface_hub; HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE apply.",
-            "steel COMMAND --help tells more about a command.",
+            "steel test [--goldens DIR] runs the project's tests; steel test --real runs those that need"
+                    + " a real model.",
+            "A model or tokenizer can be a Hugging Face Hub name, owner/name[@revision]. It is downloaded"
+                    + " once, into the huggingface_hub cache. HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE"
+                    + " apply.",
+            "steel COMMAND --help describes a command and its options.",
             "Exit codes: 0 done, 1 failed, 2 usage or recipe, 3 cluster unreachable, 4 not found, 5 unauthorised,"
                     + " 130 interrupted."
         })
@@ -48,7 +51,7 @@ public final class SteelMain implements Runnable, Invocation {
     @Option(
             names = {"-q", "--quiet"},
             scope = ScopeType.INHERIT,
-            description = "Print no progress.")
+            description = "Do not print progress.")
     private boolean quiet;
 
     /** A cleaning that begins to start while the options are read; null where none is needed. */

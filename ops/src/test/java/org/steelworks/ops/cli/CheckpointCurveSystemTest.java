@@ -50,7 +50,7 @@ class CheckpointCurveSystemTest {
 
         assertThat(newest.exitCode()).as(newest.err()).isZero();
         assertThat(all.exitCode()).as(all.err()).isZero();
-        assertThat(all.err()).contains("scores step 4", "scores step 8", "the last step is done");
+        assertThat(all.err()).contains("scoring step 4", "scoring step 8", "the last step is done");
         assertThat(all.out()).as("was scored already").doesNotContain("step 12");
         List<ScoreCurve> curves = ScoreCurve.of(ScoresFile.read(run));
         assertThat(curves).extracting(ScoreCurve::task).containsExactly("ppl");

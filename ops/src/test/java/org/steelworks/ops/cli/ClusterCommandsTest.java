@@ -188,7 +188,7 @@ class ClusterCommandsTest {
         CliRun deleted = steel("delete", id);
 
         assertThat(deleted.exitCode()).as(deleted.err()).isZero();
-        assertThat(deleted.err()).contains("is off the list; its files are in " + server.folder);
+        assertThat(deleted.err()).contains("was removed from the list; its files are in " + server.folder);
         assertThat(steel("job", id).exitCode()).isEqualTo(4);
         assertThat(steel("delete", "任务").err()).contains("there is no job '任务'");
     }

@@ -169,7 +169,7 @@ class DataCommandsTest {
         CliRun operator = CliRun.of("prepare", "--in", in, "--recipe", recipe, "--out", out);
         assertThat(operator.exitCode()).isEqualTo(2);
         assertThat(operator.err()).contains("line 2").contains("clean_email_mapper");
-        assertThat(CliRun.of("prepare", "--in", in, "--out", out).err()).contains("say what to clean and how");
+        assertThat(CliRun.of("prepare", "--in", in, "--out", out).err()).contains("missing input: give RECIPE");
     }
 
     @Test
@@ -234,7 +234,7 @@ class DataCommandsTest {
 
         CliRun run = CliRun.of("convert", "--format", "belle-instruction", "--in", in, "--out", folder.resolve("o"));
 
-        assertThat(run.out()).contains("leaves out of documents: input (1)");
+        assertThat(run.out()).contains("omits from documents: input (1)");
         assertThat(JSON.readTree(folder.resolve("o/report.json").toFile())
                         .at("/left_out/input")
                         .asInt())
@@ -264,7 +264,7 @@ class DataCommandsTest {
 
         CliRun uncounted = CliRun.of("convert", "--format", "infinity-instruct", "--in", in, "--out", out);
         assertThat(uncounted.exitCode()).isEqualTo(2);
-        assertThat(uncounted.err()).contains("name the folder of the tokenizer").contains("--tokenizer");
+        assertThat(uncounted.err()).contains("name a tokenizer folder").contains("--tokenizer");
     }
 
     @Test

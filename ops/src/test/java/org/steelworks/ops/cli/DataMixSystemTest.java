@@ -117,8 +117,8 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertThat(steel("data", "mix", id).exitCode()).isEqualTo(2);
         CliRun word = steel("data", "mix", id, "0=much");
         assertThat(word.exitCode()).isEqualTo(2);
-        assertThat(word.err()).contains("'0=much' has no number");
-        assertThat(steel("data", "mix", id, "0").err()).contains("'0' is no SET=WEIGHT");
+        assertThat(word.err()).contains("'0=much' has a weight that is not a number");
+        assertThat(steel("data", "mix", id, "0").err()).contains("'0' is not of the form SET=WEIGHT");
         assertThat(steel("data", "mix", id, "0=1", "0=2").err()).contains("a second weight");
     }
 }

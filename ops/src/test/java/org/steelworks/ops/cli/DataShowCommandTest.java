@@ -25,7 +25,7 @@ class DataShowCommandTest {
 
         assertThat(text.exitCode()).as(text.err()).isZero();
         assertThat(text.out())
-                .contains("rows.jsonl, line 1: 60 tokens, 3 learnt", "<|im_start|>assistant\n«b<|im_end|>\n»")
+                .contains("rows.jsonl, line 1: 60 tokens, 3 in the loss", "<|im_start|>assistant\n«b<|im_end|>\n»")
                 .contains("rows.jsonl, alpaca: 2", "1 of 2 rows used; tokens: median 60, 95 % up to 259, longest 259")
                 .contains("1 left out: longer than data.sequence_length");
     }
@@ -52,7 +52,7 @@ class DataShowCommandTest {
 
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.err())
-                .contains("a run refuses these examples: " + folder.resolve("rows.jsonl")
+                .contains("training would reject these examples: " + folder.resolve("rows.jsonl")
                         + ", line 2: the reward gsm8k cannot read the answer of this prompt: 'twelve' is no number");
     }
 

@@ -115,7 +115,7 @@ class DoctorJoinTest {
 
     @Test
     void shouldRefuseWhatMakesNoSense() {
-        assertThat(CliRun.of("doctor", "--workers", 2).err()).contains("--workers goes with --join");
+        assertThat(CliRun.of("doctor", "--workers", 2).err()).contains("--workers requires --join");
         assertThat(CliRun.of("doctor", "--join", dir.resolve("none.join")).err())
                 .contains("there is no such file; steel cert node writes it");
     }

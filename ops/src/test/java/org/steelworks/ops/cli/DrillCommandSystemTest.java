@@ -68,7 +68,7 @@ class DrillCommandSystemTest {
                     .isEqualTo(4);
             assertThat(steel("drill", "kill", "node-1/w0", "--yes", "node-1/w1").err())
                     .contains("nothing was done");
-            assertThat(steel("drill", "cut", "node-1", "--yes", "node-1").err()).contains("is no machine of a lab");
+            assertThat(steel("drill", "cut", "node-1", "--yes", "node-1").err()).contains("is not a lab machine");
             CliRun killed = steel("drill", "kill", "node-1/w0", "--yes", "node-1/w0");
             assertThat(killed.out()).contains("promised: the others go on").containsPattern("observed: step \\d+");
 
@@ -84,7 +84,7 @@ class DrillCommandSystemTest {
             byte[] before = bytes(checkpoint);
             CliRun corrupt = CliRun.of("drill", "corrupt", checkpoint, "--yes", checkpoint);
             assertThat(corrupt.exitCode()).as(corrupt.err()).isZero();
-            assertThat(corrupt.out()).contains("was found; it is as before again");
+            assertThat(corrupt.out()).contains("was found; the bit is restored");
             assertThat(bytes(checkpoint)).isEqualTo(before);
         } finally {
             cluster.destroyForcibly().waitFor();

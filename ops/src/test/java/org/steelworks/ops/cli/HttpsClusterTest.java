@@ -43,7 +43,7 @@ class HttpsClusterTest {
 
             CliRun stranger = CliRun.of("status", "--cluster", url, "--token-file", node.tokenFile());
             assertThat(stranger.exitCode()).isEqualTo(3);
-            assertThat(stranger.err()).contains("of no authority that is trusted here", "--ca FILE or STEEL_CA");
+            assertThat(stranger.err()).contains("not signed by a trusted authority", "--ca FILE or STEEL_CA");
 
             assertThat(node.url()).startsWith("http://127.0.0.1:");
             assertThat(CliRun.of("jobs", "--cluster", node.url(), "--token-file", node.tokenFile())
@@ -60,6 +60,6 @@ class HttpsClusterTest {
         CliRun run = CliRun.of("status", "--ca", none, "--token-file", token);
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("--ca " + none + " cannot be read as the certificate of an authority");
+        assertThat(run.err()).contains("--ca " + none + " cannot be read as a CA certificate");
     }
 }

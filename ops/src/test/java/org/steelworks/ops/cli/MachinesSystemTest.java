@@ -79,7 +79,7 @@ class MachinesSystemTest {
 
             Path folder = dir.resolve("lab");
             assertThat(drill(commands, "slow", "machine-2", "--dir", folder, "--for", "2s"))
-                    .contains("promised: training goes on");
+                    .contains("promised: training continues");
             assertThat(drill(commands, "hang", "machine-2", "--for", "1s")).contains("promised: it is left out");
             awaitWorkers(run, 3);
             assertThat(drill(commands, "kill", "machine-2")).contains("within 5 s");

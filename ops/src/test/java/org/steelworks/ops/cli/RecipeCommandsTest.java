@@ -94,8 +94,8 @@ class RecipeCommandsTest {
         assertThat(often.err())
                 .containsOnlyOnce("warning:")
                 .contains(tiny + ":")
-                .contains("train.steps: 200 steps of 2 sequences pass 6.3 times")
-                .contains("take about 128 steps");
+                .contains("train.steps: 200 steps of 2 sequences read 6.3 times")
+                .contains("train for about 128 steps");
         assertThat(CliRun.of("config", "validate", tiny, "--set", "train.steps=128")
                         .err())
                 .isEmpty();
@@ -264,7 +264,7 @@ class RecipeCommandsTest {
         assertThat(plan.path("rows_per_step").asInt()).isEqualTo(16);
         assertThat(plan.path("memory_per_worker").path("reference").asLong())
                 .isEqualTo(4 * plan.path("parameters").asLong());
-        assertThat(CliRun.of("plan", pairs, "--dir", folder).err()).contains("no fine-tuning run has begun there");
+        assertThat(CliRun.of("plan", pairs, "--dir", folder).err()).contains("no fine-tuning run has started there");
     }
 
     /** Two machines swap halves of the gradient and of what comes of it: each sends and receives one whole gradient. */

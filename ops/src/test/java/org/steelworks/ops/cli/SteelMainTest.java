@@ -22,7 +22,7 @@ class SteelMainTest {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out())
-                .contains("Begin here", "Data", "Training", "Models", "Exit codes: 0 done")
+                .contains("Getting started", "Data", "Training", "Models", "Exit codes: 0 done")
                 .containsSubsequence("prepare ", "convert ", "pack ", "tokenize ");
         assertThat(run.err()).isEmpty();
     }

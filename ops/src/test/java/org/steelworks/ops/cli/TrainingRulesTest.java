@@ -72,7 +72,7 @@ class TrainingRulesTest {
         // 100 steps of 10: 750 sequences of the 100, 250 of the 1000
         assertThat(PassesRule.advice(100, 10, sets))
                 .hasValueSatisfying(said ->
-                        assertThat(said.what()).contains("pass 7.5 times").contains("/small"));
+                        assertThat(said.what()).contains("read 7.5 times").contains("/small"));
         assertThat(PassesRule.advice(50, 10, sets)).isEmpty();
         assertThat(PassesRule.advice(50_000, 10, List.of(new PassesRule.Set("/unknown", 1, 0))))
                 .isEmpty();

@@ -351,7 +351,7 @@ public final class ApiClient {
         } catch (InterruptedException e) {
             answer.cancel(true);
             Thread.currentThread().interrupt();
-            throw new CommandFailure(CommandFailure.INTERRUPTED, "interrupted while the cluster was asked", e);
+            throw new CommandFailure(CommandFailure.INTERRUPTED, "interrupted while waiting for the cluster", e);
         }
     }
 
@@ -361,12 +361,12 @@ public final class ApiClient {
         }
         if (cause instanceof SSLHandshakeException) {
             return String.valueOf(cause.getMessage()).contains("PKIX")
-                    ? "its certificate is of no authority that is trusted here: --ca FILE or STEEL_CA names one, ca.pem in"
-                            + " the folder of the control node"
-                    : "no TLS with it: " + cause.getMessage();
+                    ? "its certificate is not signed by a trusted authority: set --ca FILE or STEEL_CA to a copy of"
+                            + " ca.pem from the control node's folder"
+                    : "the TLS connection failed: " + cause.getMessage();
         }
         if (cause instanceof HttpTimeoutException) {
-            return "no answer in time";
+            return "the request timed out";
         }
         return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
@@ -432,7 +432,7 @@ public final class ApiClient {
     private CommandFailure foreign(Throwable cause) {
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
-                "what answers at " + cluster + " is no Steelworks cluster: check --cluster",
+                "the server at " + cluster + " is not a Steelworks cluster: check --cluster",
                 cause);
     }
 }

@@ -35,7 +35,7 @@ public final class ChangeFollower {
             return change;
         }
         String place = change.path("place").asText();
-        Outage outage = new Outage(notes, "the cluster goes on with the change meanwhile");
+        Outage outage = new Outage(notes, "the cluster continues to apply the change");
         while (change.path("state").asText().equals("working")) {
             long seconds = change.path("seconds").asLong();
             status.show(() -> new FittedLine()

@@ -16,22 +16,21 @@ public final class ClusterOptions {
     @Option(
             names = "--cluster",
             paramLabel = "URL",
-            description = "The cluster (default: the variable STEEL_CLUSTER, else " + LOCAL
-                    + "). Of several control nodes, separated by commas, the first that answers is taken.")
+            description = "URL of the cluster (default: $STEEL_CLUSTER, otherwise " + LOCAL
+                    + "). With a comma-separated list of control nodes, the first that responds is used.")
     private String cluster;
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "File with the token (default: the variable STEEL_TOKEN, else ~/.config/steel/token).")
+            description = "File with the API token (default: $STEEL_TOKEN, otherwise ~/.config/steel/token).")
     private Path tokenFile;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description =
-                    "Certificate of the authority that an https cluster's is of: ca.pem in the folder of its control"
-                            + " node (default: the variable STEEL_CA, else those that Java trusts).")
+            description = "CA certificate of an HTTPS cluster: ca.pem in the control node's folder (default: $STEEL_CA,"
+                    + " otherwise Java's trust store).")
     private Path authority;
 
     /** A client of that cluster; nothing is asked yet. */
@@ -75,6 +74,6 @@ public final class ClusterOptions {
 
     private static CommandFailure wrong(String origin, String given, Throwable cause) {
         return new CommandFailure(
-                CommandFailure.USAGE, origin + " '" + given + "' is no address: give one such as " + LOCAL, cause);
+                CommandFailure.USAGE, origin + " '" + given + "' is not a valid URL: give one such as " + LOCAL, cause);
     }
 }

@@ -13,39 +13,36 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel delete}. */
 @Command(
         name = "delete",
-        description = "Take a job that has ended off a cluster's list; its folder stays.",
+        description = "Remove an ended job from the cluster's job list. Its files are kept.",
         mixinStandardHelpOptions = true)
 public final class DeleteCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
     @Mixin
-    private ClusterOptions cluster;
+    private JobOptions target;
 
-    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
-    private String id;
-
-    @Option(names = "--yes", description = "Do not ask. Without a terminal nothing is asked anyway.")
+    @Option(names = "--yes", description = "Do not ask for confirmation. The command only asks on a terminal.")
     private boolean yes;
 
     @Override
     public Integer call() throws IOException {
-        ApiClient client = cluster.client();
+        String id = target.id();
+        ApiClient client = target.client();
         Streams streams = Invocation.of(spec).streams();
         JsonNode job = client.job(id);
         if (!yes && streams.terminal() && !confirmed(job, streams)) {
-            streams.err().println("Job " + id + " stays");
+            streams.err().println("Job " + id + " was not deleted");
             return 0;
         }
         client.delete(id);
         streams.err()
-                .println("Job " + id + " is off the list; its files are in "
+                .println("Job " + id + " was removed from the list; its files are in "
                         + job.path("dir").asText());
         return 0;
     }

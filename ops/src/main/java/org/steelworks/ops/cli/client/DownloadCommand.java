@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel download}. */
 @Command(
         name = "download",
-        description = "Fetch a job's newest model as a Hugging Face folder, or its results.",
+        description = "Download a job's latest model as a Hugging Face folder, or the job's results.",
         mixinStandardHelpOptions = true)
 public final class DownloadCommand implements Callable<Integer> {
     private static final Set<String> ENDED = Set.of("succeeded", "stopped", "failed");
@@ -36,7 +36,7 @@ public final class DownloadCommand implements Callable<Integer> {
     @Mixin
     private ClusterOptions cluster;
 
-    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
+    @Parameters(index = "0", paramLabel = "ID", description = "Job ID, as steel jobs shows it.")
     private String id;
 
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Folder to create.")
@@ -48,10 +48,13 @@ public final class DownloadCommand implements Callable<Integer> {
     @Option(
             names = "--dtype",
             paramLabel = "TYPE",
-            description = "Type of a model's weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
+            description = "Data type of the weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
 
-    @Option(names = "--name", paramLabel = "TEXT", description = "Name on the model's card (default: DIR's name).")
+    @Option(
+            names = "--name",
+            paramLabel = "TEXT",
+            description = "Model name in the model card (default: the name of DIR).")
     private String name;
 
     @Override

@@ -12,12 +12,12 @@ import picocli.CommandLine.Spec;
 /** {@code steel drain}. */
 @Command(
         name = "drain",
-        description = "Take a node's workers out of their runs, before its machine is switched off.",
+        description = "Remove a node's workers from their runs, for example before you shut down its machine.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The node stays drained when it is started again, until  steel drain NODE --undo.  steel status shows when its"
-                    + " workers have left."
+            "The node stays drained across restarts, until you run steel drain NODE --undo. steel status"
+                    + " shows when its workers have left."
         })
 public final class DrainCommand implements Callable<Integer> {
     @Spec
@@ -29,7 +29,7 @@ public final class DrainCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "NODE", description = "Name of the node, as steel status shows it.")
     private String node;
 
-    @Option(names = "--undo", description = "Let them work again.")
+    @Option(names = "--undo", description = "Let the node's workers join runs again.")
     private boolean undo;
 
     @Override

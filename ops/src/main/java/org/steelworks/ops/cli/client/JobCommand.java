@@ -7,27 +7,26 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel job}. */
-@Command(name = "job", description = "Show one job: state, step, folder.", mixinStandardHelpOptions = true)
+@Command(
+        name = "job",
+        description = "Show a job's state, step and folder, and why it is waiting or has failed.",
+        mixinStandardHelpOptions = true)
 public final class JobCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
     @Mixin
-    private ClusterOptions cluster;
+    private JobOptions target;
 
-    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
-    private String id;
-
-    @Option(names = "--json", description = "As JSON.")
+    @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
     @Override
     public Integer call() throws IOException {
-        JsonNode job = cluster.client().job(id);
+        JsonNode job = target.client().job(target.id());
         if (json) {
             spec.commandLine().getOut().println(job.toPrettyString());
         } else {

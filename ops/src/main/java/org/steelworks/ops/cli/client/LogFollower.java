@@ -39,7 +39,7 @@ final class LogFollower {
     /** Prints until the job has ended and all of its log is out; returns how the job stands. */
     JsonNode follow() throws InterruptedException {
         JsonNode job = client.job(id);
-        Outage outage = new Outage(notes, "the log goes on where it was");
+        Outage outage = new Outage(notes, "then the log continues where it stopped");
         while (true) {
             try {
                 // The state is asked before the log is read: what an ended job wrote is all there.

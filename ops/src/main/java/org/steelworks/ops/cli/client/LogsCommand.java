@@ -6,7 +6,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel logs}. */
@@ -16,21 +15,18 @@ public final class LogsCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private ClusterOptions cluster;
-
-    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
-    private String id;
+    private JobOptions target;
 
     @Option(
             names = {"-f", "--follow"},
-            description = "Go on until the job has ended, through lost connections too.")
+            description = "Follow the log until the job ends. Reconnects after a lost connection.")
     private boolean follow;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         LogFollower log = new LogFollower(
-                cluster.client(),
-                id,
+                target.client(),
+                target.id(),
                 spec.commandLine().getOut(),
                 spec.commandLine().getErr());
         if (follow) {

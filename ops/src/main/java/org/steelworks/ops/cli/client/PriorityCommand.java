@@ -1,43 +1,25 @@
 package org.steelworks.ops.cli.client;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code steel priority}. */
 @Command(
         name = "priority",
-        description = "Change the priority of a job: higher ones start first.",
+        description = "Change the priority of a job. Jobs with a higher priority start first.",
         mixinStandardHelpOptions = true)
 public final class PriorityCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec;
-
     @Mixin
-    private ClusterOptions cluster;
+    private JobOptions job;
 
-    @Parameters(index = "0", paramLabel = "ID", description = "The job.")
-    private String id;
-
-    @Parameters(index = "1", paramLabel = "P", description = "The priority, a whole number.")
+    @Parameters(index = "1", paramLabel = "P", description = "New priority, an integer.")
     private int priority;
 
     @Override
     public Integer call() throws IOException {
-        ObjectNode body = JsonNodeFactory.instance.objectNode().put("priority", priority);
-        spec.commandLine()
-                .getErr()
-                .println("Job " + id + ": "
-                        + cluster.client()
-                                .change(id, "priority", body)
-                                .path("state")
-                                .asText());
-        return 0;
+        return job.change("priority", body -> body.put("priority", priority));
     }
 }

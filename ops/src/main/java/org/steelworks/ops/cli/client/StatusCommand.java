@@ -10,7 +10,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code steel status}. */
-@Command(name = "status", description = "Show members, workers and jobs of a cluster.", mixinStandardHelpOptions = true)
+@Command(
+        name = "status",
+        description = "Show the nodes, workers and jobs of a cluster.",
+        mixinStandardHelpOptions = true)
 public final class StatusCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -18,7 +21,7 @@ public final class StatusCommand implements Callable<Integer> {
     @Mixin
     private ClusterOptions cluster;
 
-    @Option(names = "--json", description = "As JSON.")
+    @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
     @Override

@@ -49,25 +49,28 @@ public final class SubmitCommand implements Callable<Integer> {
     @Option(
             names = "--key",
             paramLabel = "K",
-            description = "A word of your own: submitting again with it gives the same job, not a second one.")
+            description = "Idempotency key: submitting again with the same key returns the same job.")
     private String key;
 
     @Option(
             names = "--dir",
             paramLabel = "D",
-            description = "Folder of the run's files (default: one in the folder of the cluster).")
+            description = "Run folder (default: a new folder inside the cluster's folder).")
     private Path dir;
 
-    @Option(names = "--name", paramLabel = "NAME", description = "Name of the job (default: that of the recipe file).")
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "Name of the job (default: the name of the recipe file).")
     private String name;
 
     @Option(
             names = "--priority",
             paramLabel = "P",
-            description = "Higher ones start first (default: ${DEFAULT-VALUE}).")
+            description = "Jobs with a higher priority start first (default: ${DEFAULT-VALUE}).")
     private int priority;
 
-    @Option(names = "--follow", description = "Print its log on standard error until it has ended.")
+    @Option(names = "--follow", description = "Print the job's log to standard error until the job ends.")
     private boolean follow;
 
     @Override

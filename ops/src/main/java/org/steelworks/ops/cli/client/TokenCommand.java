@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel token}: who may do what in a cluster. */
 @Command(
         name = "token",
-        description = "Make, list or revoke tokens of a cluster; needs an administrator's.",
+        description = "Create, list or revoke API tokens. Needs an admin token.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(create | ls | revoke)")
 public final class TokenCommand implements Runnable {
@@ -27,19 +27,20 @@ public final class TokenCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do with tokens: create, ls or revoke");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: create, ls or revoke");
     }
 
     @Command(
             name = "create",
             description = {
-                "Make a token and print it; it is not kept and cannot be shown again.",
-                "Every control node of the cluster takes it within 5 seconds.",
+                "Create a token and print it. The token is not stored and cannot be shown again.",
+                "Every control node accepts the token within 5 seconds.",
                 "",
-                "viewer     sees everything",
-                "submitter  submits jobs, too",
-                "operator   stops, resumes, scales and deletes jobs, changes their data, restarts workers, drains nodes, too",
-                "admin      makes and revokes tokens, too"
+                "viewer     can read everything",
+                "submitter  can also submit jobs",
+                "operator   can also stop, resume, scale and delete jobs, change their data, restart workers"
+                        + " and drain nodes",
+                "admin      can also create and revoke tokens"
             },
             mixinStandardHelpOptions = true)
     int create(
@@ -48,37 +49,38 @@ public final class TokenCommand implements Runnable {
                             names = "--role",
                             required = true,
                             paramLabel = "R",
-                            description = "viewer, submitter, operator or admin.")
+                            description = "Role: viewer, submitter, operator or admin.")
                     Role role,
             @Option(
                             names = "--name",
                             required = true,
                             paramLabel = "N",
-                            description = "Who or what it is for; shown in lists and logs.")
+                            description = "Owner or purpose of the token, shown in lists and logs.")
                     String name,
             @Option(
                             names = "--expires",
                             paramLabel = "TIME",
                             converter = TimeSpan.Converter.class,
-                            description =
-                                    "Until when it is valid, from now: 30d, 12h, 45m or 90s (default: until it is revoked).")
+                            description = "Lifetime, such as 30d, 12h, 45m or 90s (default: valid until revoked).")
                     TimeSpan expires,
             @Option(
                             names = "--jobs",
                             paramLabel = "N",
-                            description = "Jobs that may be queued or run at once, a pipeline with its stages being one"
-                                    + " (default: any number).")
+                            description =
+                                    "Maximum number of queued and running jobs. A pipeline counts as one job (default:"
+                                            + " unlimited).")
                     Integer jobs,
             @Option(
                             names = "--workers",
                             paramLabel = "N",
-                            description = "Workers that its runs may have together (default: any number).")
+                            description = "Maximum number of workers across the token's runs (default: unlimited).")
                     Integer workers,
             @Option(
                             names = "--upload-quota",
                             paramLabel = "SIZE",
-                            description = "What its uploads may take together, such as 500MiB or 200GiB (default: the"
-                                    + " setting steel.uploads.quota).")
+                            description =
+                                    "Maximum total size of the token's uploads, such as 500MiB or 200GiB (default: the setting"
+                                            + " steel.uploads.quota).")
                     String uploadQuota)
             throws IOException {
         ObjectNode body =
@@ -109,20 +111,20 @@ public final class TokenCommand implements Runnable {
                         + (made.path("expires").isNull()
                                 ? ""
                                 : ", until " + made.path("expires").asText())
-                        + ". Keep it now: it is shown this once. Whoever has it sets STEEL_TOKEN to it");
+                        + ". Save it now: it is shown only once. To use it, set STEEL_TOKEN");
         return 0;
     }
 
     private int atLeastOne(String option, int number) {
         if (number < 1) {
             throw new ParameterException(
-                    spec.commandLine(), option + " is " + number + ": give 1 or more, or leave it out for any number");
+                    spec.commandLine(), option + " is " + number + ": give 1 or more, or omit the option for no limit");
         }
         return number;
     }
 
-    @Command(name = "ls", description = "List the tokens that are valid.", mixinStandardHelpOptions = true)
-    int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "As JSON.") boolean json)
+    @Command(name = "ls", description = "List the valid tokens.", mixinStandardHelpOptions = true)
+    int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
         JsonNode tokens = cluster.client().tokens();
         if (json) {
@@ -135,7 +137,7 @@ public final class TokenCommand implements Runnable {
 
     @Command(
             name = "revoke",
-            description = "End a token; every control node refuses it within 5 seconds.",
+            description = "Revoke a token. Every control node rejects it within 5 seconds.",
             mixinStandardHelpOptions = true)
     int revoke(
             @Mixin ClusterOptions cluster,

@@ -36,7 +36,7 @@ final class TrustedAuthority {
             Collection<? extends Certificate> certificates =
                     CertificateFactory.getInstance("X.509").generateCertificates(in);
             if (certificates.isEmpty()) {
-                throw new GeneralSecurityException("there is no certificate in it");
+                throw new GeneralSecurityException("the file contains no certificate");
             }
             KeyStore trusted = KeyStore.getInstance("PKCS12");
             trusted.load(null, null);
@@ -51,8 +51,8 @@ final class TrustedAuthority {
         } catch (IOException | GeneralSecurityException e) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    origin + " " + file + " cannot be read as the certificate of an authority (" + e.getMessage()
-                            + "): take the file ca.pem from the folder of the control node",
+                    origin + " " + file + " cannot be read as a CA certificate (" + e.getMessage()
+                            + "): use the file ca.pem from the control node's folder",
                     e);
         }
     }

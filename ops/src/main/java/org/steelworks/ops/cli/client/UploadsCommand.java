@@ -28,11 +28,11 @@ public final class UploadsCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do with uploads: ls or rm");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: ls or rm");
     }
 
     @Command(name = "ls", description = "List your uploads and your quota.", mixinStandardHelpOptions = true)
-    int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "As JSON.") boolean json)
+    int ls(@Mixin ClusterOptions cluster, @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
         JsonNode told = cluster.client().at(ApiClient.UPLOADS);
         PrintWriter out = spec.commandLine().getOut();
@@ -59,7 +59,7 @@ public final class UploadsCommand implements Runnable {
     @Command(name = "rm", description = "Remove uploads that no job needs.", mixinStandardHelpOptions = true)
     int rm(
             @Mixin ClusterOptions cluster,
-            @Parameters(arity = "1..*", paramLabel = "ID", description = "As steel uploads ls shows it.")
+            @Parameters(arity = "1..*", paramLabel = "ID", description = "Upload ID, as steel uploads ls shows it.")
                     List<String> ids)
             throws IOException {
         ApiClient client = cluster.client();

@@ -48,7 +48,7 @@ public final class UserToken {
         if (!token.matches("[!-~]{1,4096}")) {
             throw new CommandFailure(
                     CommandFailure.UNAUTHORISED,
-                    "the token of " + origin + " is empty or has characters no token has: take that of the cluster");
+                    "the token of " + origin + " is empty or has invalid characters: use the cluster's token");
         }
         return token;
     }

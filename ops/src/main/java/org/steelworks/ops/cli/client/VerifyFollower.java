@@ -74,7 +74,7 @@ public final class VerifyFollower {
     }
 
     private JsonNode follow(String id, ProgressLine progress, EndSignals signals) throws InterruptedException {
-        Outage outage = new Outage(notes, "the job goes on meanwhile");
+        Outage outage = new Outage(notes, "the job keeps running");
         while (true) {
             signals.check();
             try {
@@ -99,9 +99,9 @@ public final class VerifyFollower {
         try {
             client.change(id, "stop", JsonNodeFactory.instance.objectNode());
         } catch (CommandFailure failure) {
-            throw new CommandFailure(failure.exitCode(), "job " + id + " goes on: " + failure.getMessage(), failure);
+            throw new CommandFailure(failure.exitCode(), "job " + id + " continues: " + failure.getMessage(), failure);
         }
-        notes.println("job " + id + " is stopped; steel resume " + id + " goes on with the parts that are left");
+        notes.println("job " + id + " is stopped; steel resume " + id + " verifies the remaining parts");
     }
 
     private int verdict(String id, JsonNode job) {

@@ -18,9 +18,9 @@ import picocli.CommandLine.Spec;
 /** {@code steel backup}. */
 @Command(
         name = "backup",
-        description = "Save a node's folder, with jobs, runs and tokens, in one file. The node must have ended.",
+        description = "Back up a node's folder, with its jobs, runs and tokens, to one file. Stop the node first.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Keep the file like a key: it has the cluster's tokens. steel restore FILE puts it back."})
+        footer = {"", "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it."})
 public final class BackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -34,7 +34,7 @@ public final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (Files.exists(out)) {
-            throw new CommandFailure(CommandFailure.USAGE, out + " is there already: name another file with --out");
+            throw new CommandFailure(CommandFailure.USAGE, out + " already exists: name another file with --out");
         }
         if (!Files.isDirectory(node)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no folder " + node);

@@ -31,17 +31,17 @@ import picocli.CommandLine.Spec;
 /** {@code steel cert}: the files with which machines join a cluster. */
 @Command(
         name = "cert",
-        description = "Make the files with which machines join a cluster, and revoke them.",
+        description = "Create and revoke the certificates and join files that add machines to a cluster.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
             "On the first machine, which others reach at 10.0.0.1:",
             "",
             "  steel cert init --host 10.0.0.1",
-            "  steel cert node gpu-2 --host 10.0.0.2      # for each further machine",
+            "  steel cert node gpu-2 --host 10.0.0.2      # for each additional machine",
             "  steel node --join steel-certs/node-1.join",
             "",
-            "On the other one, with its file copied there:",
+            "On the other machine, after copying its join file there:",
             "",
             "  steel node --join gpu-2.join",
             "",
@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
             "",
             "  steel cert invite --uses 8 --expires 12h",
             "",
-            "Three control nodes, any of which may be lost, with a database and a folder that all three see:",
+            "High availability: three control nodes that share a database and a folder. Any one of them" + " can fail:",
             "",
             "  steel cert init --host 10.0.0.1,10.0.0.2,10.0.0.3 \\",
             "    --database postgresql://steel:SECRET@10.0.0.9/steel --jobs-dir /shared/steel"
@@ -65,7 +65,7 @@ public final class CertCommand implements Runnable {
                 names = "--dir",
                 paramLabel = "D",
                 defaultValue = "steel-certs",
-                description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+                description = "Folder of the certificate authority (default: ${DEFAULT-VALUE}).")
         private Path dir;
     }
 
@@ -74,14 +74,14 @@ public final class CertCommand implements Runnable {
         @Option(
                 names = "--port",
                 paramLabel = "P",
-                description = "TCP port of its control link (default: ${DEFAULT-VALUE}).")
+                description = "TCP port of the node's control connection (default: ${DEFAULT-VALUE}).")
         private int port = 7701;
 
         @Option(
                 names = "--data-port",
                 paramLabel = "P",
-                description = "First of its UDP ports: one for the node and one for each worker (default:"
-                        + " ${DEFAULT-VALUE}).")
+                description = "First UDP port for data. The node uses one port, plus one per worker"
+                        + " (default: ${DEFAULT-VALUE}).")
         private int dataPort = 7710;
     }
 
@@ -99,27 +99,27 @@ public final class CertCommand implements Runnable {
         @Option(
                 names = "--database",
                 paramLabel = "URL",
-                description = "For several control nodes: the PostgreSQL database of their jobs,"
+                description = "With several control nodes: PostgreSQL database for the jobs,"
                         + " postgresql://USER:PASSWORD@HOST:5432/DATABASE.")
         private String database;
 
         @Option(
                 names = "--database-password-file",
                 paramLabel = "F",
-                description = "File with the password, where the URL has none.")
+                description = "File with the database password, if the URL has none.")
         private Path passwordFile;
 
         @Option(
                 names = "--jobs-dir",
                 paramLabel = "D",
                 description =
-                        "For several control nodes: folder of the runs, on storage that all of them see under this path.")
+                        "With several control nodes: folder for the runs, on shared storage with the same path on all"
+                                + " of them.")
         private Path dir;
 
         @Option(
                 names = "--jobs-copies",
-                description =
-                        "--jobs-dir is on each control node's own disk: the others keep copies of the runs there.")
+                description = "--jobs-dir is on each control node's local disk, and runs are replicated between them.")
         private boolean copies;
 
         private JobStorage storage(int nodes) throws IOException {
@@ -129,8 +129,8 @@ public final class CertCommand implements Runnable {
             if (database == null || dir == null) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        "control nodes go on with one another's runs from one database and one folder that all of them"
-                                + " see, or have copies of (--jobs-copies): give both --database and --jobs-dir");
+                        "control nodes need a shared database and a shared or replicated (--jobs-copies) folder to"
+                                + " take over each other's runs: give both --database and --jobs-dir");
             }
             try {
                 return JobStorage.of(
@@ -148,7 +148,7 @@ public final class CertCommand implements Runnable {
 
     @Command(
             name = "init",
-            description = "Make a private authority, and the files of the cluster's control nodes.",
+            description = "Create a private certificate authority (CA) and the join files of the control nodes.",
             mixinStandardHelpOptions = true)
     int init(
             @Option(
@@ -157,8 +157,8 @@ public final class CertCommand implements Runnable {
                             split = ",",
                             paramLabel = "ADDRESS",
                             description =
-                                    "Address or name at which the other machines reach the control node; with three,"
-                                            + " separated by commas, jobs and runs survive the loss of any one.")
+                                    "Address or host name at which other machines reach the control node. With three, separated"
+                                            + " by commas, jobs and runs survive the loss of any one.")
                     List<String> hosts,
             @Mixin Ports ports,
             @Option(
@@ -172,7 +172,7 @@ public final class CertCommand implements Runnable {
                             names = "--dir",
                             paramLabel = "D",
                             defaultValue = "steel-certs",
-                            description = "Folder for the authority and all files (default: ${DEFAULT-VALUE}).")
+                            description = "Folder for the CA and the join files (default: ${DEFAULT-VALUE}).")
                     Path dir)
             throws IOException {
         hosts.forEach(CertCommand::requireHost);
@@ -180,8 +180,8 @@ public final class CertCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "--host is " + String.join(",", hosts)
-                            + ": give one control node or at least three, each on a machine of its own; of two, neither"
-                            + " is a majority");
+                            + ": give one control node or at least three, each on its own machine; with two, neither has a"
+                            + " majority alone");
         }
         List<String> all = names == null
                 ? IntStream.rangeClosed(1, hosts.size())
@@ -189,7 +189,7 @@ public final class CertCommand implements Runnable {
                         .toList()
                 : names;
         if (all.size() != hosts.size() || all.stream().distinct().count() < all.size()) {
-            throw new CommandFailure(CommandFailure.USAGE, "--name needs another name for each address of --host");
+            throw new CommandFailure(CommandFailure.USAGE, "--name needs a different name for each address of --host");
         }
         all.forEach(CertCommand::requireName);
         JobStorage storage = shared.storage(hosts.size());
@@ -214,16 +214,18 @@ public final class CertCommand implements Runnable {
 
     @Command(
             name = "node",
-            description = "Make the file with which one more machine joins.",
+            description = "Create the join file that adds one machine, such as a GPU machine, to the cluster.",
             mixinStandardHelpOptions = true)
     int node(
-            @Parameters(paramLabel = "NAME", description = "Name of the machine: small letters, digits, hyphens.")
+            @Parameters(
+                            paramLabel = "NAME",
+                            description = "Name of the machine: lowercase letters, digits and hyphens.")
                     String name,
             @Option(
                             names = "--host",
                             required = true,
                             paramLabel = "ADDRESS",
-                            description = "Address or name at which the other machines reach it.")
+                            description = "Address or host name at which other machines reach this machine.")
                     String host,
             @Mixin Ports ports,
             @Option(
@@ -232,14 +234,14 @@ public final class CertCommand implements Runnable {
                             split = ",",
                             defaultValue = "gpu",
                             description =
-                                    "gpu: has workers; data: cleans, which needs the paths of the others, and feeds"
-                                            + " runs whose shards it has (default: ${DEFAULT-VALUE}).")
+                                    "gpu: runs CPU or GPU workers. data: preprocesses data, which needs the same paths as the"
+                                            + " other nodes, and streams its shards to runs (default: ${DEFAULT-VALUE}).")
                     List<String> roles,
             @Option(
                             names = "--dir",
                             paramLabel = "D",
                             defaultValue = "steel-certs",
-                            description = "Folder of the authority (default: ${DEFAULT-VALUE}).")
+                            description = "Folder of the certificate authority (default: ${DEFAULT-VALUE}).")
                     Path dir)
             throws IOException {
         requireName(name);
@@ -249,7 +251,7 @@ public final class CertCommand implements Runnable {
             throw new CommandFailure(
                     CommandFailure.FAILED,
                     dir.resolve(name + JoinBundle.ENDING)
-                            + " is there already: delete it to make a new one for the same machine, or take another name");
+                            + " already exists: delete it to create a new one for the same machine, or choose another name");
         }
         Authority authority = Authority.open(dir);
         List<String> control = Files.readAllLines(dir.resolve(CONTROL_FILE));
@@ -262,8 +264,8 @@ public final class CertCommand implements Runnable {
 
     @Command(
             name = "renew",
-            description =
-                    "Renew the certificates of the authority and of every join file in its folder. Old and new files work together.",
+            description = "Renew the certificates of the CA and of every join file in its folder. Old and new files"
+                    + " work together.",
             mixinStandardHelpOptions = true)
     int renew(@Mixin Folder folder) throws IOException {
         PrintWriter out = spec.commandLine().getOut();
@@ -275,14 +277,15 @@ public final class CertCommand implements Runnable {
 
     @Command(
             name = "invite",
-            description = "Make one file with which several worker machines enrol, each with a certificate of its own.",
+            description = "Create an invitation: one file with which several worker machines enrol. Each gets its own"
+                    + " certificate.",
             mixinStandardHelpOptions = true)
     int invite(
             @Option(
                             names = "--uses",
                             paramLabel = "N",
                             defaultValue = "1",
-                            description = "How many machines may enrol (default: ${DEFAULT-VALUE}).")
+                            description = "Maximum number of machines that can enrol (default: ${DEFAULT-VALUE}).")
                     int uses,
             @Option(
                             names = "--expires",
@@ -290,8 +293,8 @@ public final class CertCommand implements Runnable {
                             defaultValue = "12h",
                             converter = TimeSpan.Converter.class,
                             description =
-                                    "For how long they may enrol: 30d, 12h, 45m or 90s (default: ${DEFAULT-VALUE})."
-                                            + " Machines that have enrolled stay.")
+                                    "Lifetime of the invitation, such as 30d, 12h, 45m or 90s (default: ${DEFAULT-VALUE})."
+                                            + " Enrolled machines stay in the cluster.")
                     TimeSpan expires,
             @Option(
                             names = "--roles",
@@ -303,7 +306,7 @@ public final class CertCommand implements Runnable {
             @Option(
                             names = "--out",
                             paramLabel = "F",
-                            description = "File to write (default: ID.invite in the folder of the authority).")
+                            description = "File to write (default: ID.invite in the CA's folder).")
                     Path out,
             @Mixin Folder folder)
             throws IOException {
@@ -323,7 +326,7 @@ public final class CertCommand implements Runnable {
         spec.commandLine().getOut().println(file);
         spec.commandLine().getOut().flush();
         say("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
-                + terms.expires() + ". Copy it as you copy keys.");
+                + terms.expires() + ". Keep the file secret.");
         say("On each machine: steel node --join " + file.getFileName());
         return 0;
     }
@@ -412,7 +415,7 @@ public final class CertCommand implements Runnable {
         if (!Invocation.of(spec).quiet()) {
             PrintWriter err = spec.commandLine().getErr();
             err.println("On " + bundle.host() + ": steel node --join " + (here ? file : file.getFileName())
-                    + "   (whoever has the file can join in its name: copy it as you copy keys)");
+                    + "   (keep the file secret: anyone who has it can join as this machine)");
             err.flush();
         }
     }
@@ -420,7 +423,7 @@ public final class CertCommand implements Runnable {
     static void requireName(String name) {
         if (!name.matches(NAME)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "'" + name + "' is no name of a machine: it must match " + NAME);
+                    CommandFailure.USAGE, "'" + name + "' is not a valid machine name: it must match " + NAME);
         }
     }
 

@@ -29,14 +29,14 @@ import picocli.CommandLine.Spec;
 /** {@code steel doctor}: whether this machine can do the work. */
 @Command(
         name = "doctor",
-        description = "Check this machine: Java, cores, memory, disk, libtorch, ports.",
+        description = "Check this machine: Java, CPU cores, memory, disk, libtorch and ports.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Ends with 1 where something is missing without which nothing runs.",
+            "Exits with code 1 if a requirement is not met.",
             "",
-            "Before a machine joins a cluster:  steel doctor --join gpu-2.join  says what would go wrong, from its"
-                    + " address, clock and ports to the way to the control node."
+            "Before a machine joins a cluster, run steel doctor --join gpu-2.join. It checks the"
+                    + " machine's address, clock and ports, and the connection to the control node."
         })
 public final class DoctorCommand implements Callable<Integer> {
     @Spec
@@ -48,28 +48,28 @@ public final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--join",
             paramLabel = "BUNDLE",
-            description = "The machine's join file, or an invitation: check whether it can join with it, too.")
+            description = "Join file or invitation. Also check that this machine can join with it.")
     private Path bundle;
 
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "With --join: worker processes that the node will have (default: as steel node --join).")
+            description = "With --join: planned number of worker processes (default: as for steel node --join).")
     private Integer workers;
 
-    @Option(names = "--config", paramLabel = "F", description = "With --join: settings that the node will add (HOCON).")
+    @Option(names = "--config", paramLabel = "F", description = "With --join: the node's additional settings (HOCON).")
     private Path configFile;
 
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS",
-            description = "With --join: local address that the node will listen at.")
+            description = "With --join: local address that the node will listen on.")
     private String bind;
 
     @Option(
             names = "--dir",
             paramLabel = "D",
-            description = "With an invitation: folder of the node, which may hold its enrolment (default: steel-NAME).")
+            description = "With an invitation: the node's folder, which may hold its enrolment (default: steel-NAME).")
     private Path dir;
 
     @Mixin
@@ -78,13 +78,13 @@ public final class DoctorCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (bundle == null && workers != null) {
-            throw new CommandFailure(CommandFailure.USAGE, "--workers goes with --join BUNDLE");
+            throw new CommandFailure(CommandFailure.USAGE, "--workers requires --join BUNDLE");
         }
         if (bundle == null && configFile != null) {
-            throw new CommandFailure(CommandFailure.USAGE, "--config goes with --join BUNDLE");
+            throw new CommandFailure(CommandFailure.USAGE, "--config requires --join BUNDLE");
         }
         if (bundle == null && bind != null) {
-            throw new CommandFailure(CommandFailure.USAGE, "--bind goes with --join BUNDLE");
+            throw new CommandFailure(CommandFailure.USAGE, "--bind requires --join BUNDLE");
         }
         if (workers != null) {
             CommandFailure.checkRange("--workers", workers, 0, 1022);

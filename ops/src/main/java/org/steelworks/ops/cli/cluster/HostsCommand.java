@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel hosts}: the machines of a cluster over ssh. */
 @Command(
         name = "hosts",
-        description = "Check, start, stop and upgrade the machines that a file lists, over ssh.",
+        description = "Check, start, stop and upgrade the machines in an inventory file, over SSH.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(check | start | stop | upgrade | ready)",
         footer = {
@@ -45,11 +45,12 @@ import picocli.CommandLine.Spec;
             "    node-1: {address: ops@10.0.0.1}",
             "    gpu-2: {address: ops@10.0.0.2}",
             "",
-            "docs/guides/installation.md has its other keys, and the systemd unit that start and stop mean."
+            "docs/guides/installation.md describes the other keys, and the systemd unit that start and"
+                    + " stop control."
         })
 public final class HostsCommand implements Runnable {
-    private static final String FILE = "The inventory, such as hosts.yaml.";
-    private static final String HOSTS = "Names of some of them (default: all).";
+    private static final String FILE = "Inventory file, such as hosts.yaml.";
+    private static final String HOSTS = "Hosts to act on (default: all).";
     /** Of an entry of a tar archive. */
     private static final int NAME_BYTES = 100;
 
@@ -60,8 +61,7 @@ public final class HostsCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(
-                spec.commandLine(), "say what to do with the hosts: check, start, stop, upgrade or ready");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: check, start, stop, upgrade or ready");
     }
 
     private void say(String line) {
@@ -70,7 +70,10 @@ public final class HostsCommand implements Runnable {
         out.flush();
     }
 
-    @Command(name = "check", description = "See what each machine runs and lacks.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "check",
+            description = "Show which release each machine runs and what it is missing.",
+            mixinStandardHelpOptions = true)
     int check(
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
             @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
@@ -93,7 +96,7 @@ public final class HostsCommand implements Runnable {
         return names == null ? List.of() : names;
     }
 
-    @Command(name = "start", description = "Start the nodes, one after another.", mixinStandardHelpOptions = true)
+    @Command(name = "start", description = "Start the nodes, one at a time.", mixinStandardHelpOptions = true)
     int start(
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
             @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names)
@@ -103,7 +106,7 @@ public final class HostsCommand implements Runnable {
 
     @Command(
             name = "stop",
-            description = "End the nodes, one after another; each saves its runs first.",
+            description = "Stop the nodes, one at a time. Each saves its runs first.",
             mixinStandardHelpOptions = true)
     int stop(
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
@@ -119,20 +122,23 @@ public final class HostsCommand implements Runnable {
 
     @Command(
             name = "upgrade",
-            description =
-                    "Install and start a release on the machines, one after another. If a node does not rejoin its cluster, its"
-                            + " old release is restored and the upgrade stops.",
+            description = "Rolling upgrade: install and start a release on one machine at a time. If a node does not"
+                    + " rejoin its cluster, its old release is restored and the upgrade stops.",
             mixinStandardHelpOptions = true)
     int upgrade(
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
             @Parameters(paramLabel = "HOST", arity = "0..*", description = HOSTS) List<String> names,
-            @Option(names = "--archive", required = true, paramLabel = "A", description = "What steel dist wrote.")
+            @Option(
+                            names = "--archive",
+                            required = true,
+                            paramLabel = "A",
+                            description = "Release archive written by steel dist.")
                     Path archive,
             @Option(
                             names = "--wait",
                             paramLabel = "SECONDS",
                             defaultValue = "300",
-                            description = "How long each node may take to join (default: 300).")
+                            description = "Seconds that each node may take to join (default: 300).")
                     int seconds)
             throws IOException {
         CommandFailure.checkRange("--wait", seconds, 1, Integer.MAX_VALUE);
@@ -153,12 +159,14 @@ public final class HostsCommand implements Runnable {
 
     @Command(
             name = "ready",
-            description =
-                    "On a machine itself: succeed if the node that runs this release is a member of its cluster, or"
-                            + " waits for the control nodes to be upgraded.",
+            description = "Readiness check, run on the machine itself. Succeeds if the node of this release has joined"
+                    + " its cluster, or is waiting for the control nodes to be upgraded.",
             mixinStandardHelpOptions = true)
     int ready(
-            @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait so long for that (default: 0).")
+            @Option(
+                            names = "--wait",
+                            paramLabel = "SECONDS",
+                            description = "Seconds to wait for the node to be ready (default: 0).")
                     int seconds,
             @Option(names = "--started", description = "Succeed as soon as the node runs, with or without a cluster.")
                     boolean started)
@@ -184,7 +192,7 @@ public final class HostsCommand implements Runnable {
         } catch (ZipException e) {
             // no gzip at all
         }
-        throw new CommandFailure(CommandFailure.USAGE, archive + " is no archive of steel dist");
+        throw new CommandFailure(CommandFailure.USAGE, archive + " is not an archive written by steel dist");
     }
 
     private static String sha256(Path file) throws IOException {

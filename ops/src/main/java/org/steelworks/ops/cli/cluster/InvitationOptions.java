@@ -25,13 +25,14 @@ final class InvitationOptions {
     @Option(
             names = "--port",
             paramLabel = "P",
-            description = "With an invitation: TCP port of its control link, 0 for a free one (default: 7701).")
+            description =
+                    "With an invitation: TCP port of the control connection, 0 for any free port (default: 7701).")
     private Integer port;
 
     @Option(
             names = "--data-port",
             paramLabel = "P",
-            description = "With an invitation: first of its UDP ports, 0 for free ones (default: 7710).")
+            description = "With an invitation: first UDP port for data, 0 for any free ports (default: 7710).")
     private Integer dataPort;
 
     /** @param dir of the node, or null */
@@ -56,8 +57,8 @@ final class InvitationOptions {
         if (name != null || host != null || port != null || dataPort != null) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--name, --host, --port and --data-port go with --join and an invitation; a join file or a"
-                            + " settings file has its own");
+                    "--name, --host, --port and --data-port require --join with an invitation; a join file or a"
+                            + " settings file already sets them");
         }
     }
 }

@@ -41,22 +41,23 @@ import picocli.CommandLine.Spec;
 /** {@code steel node}: one node of a cluster of several, in the foreground. */
 @Command(
         name = "node",
-        description = "Start one node of a cluster, in the foreground; SIGTERM or Ctrl-C ends it in order.",
+        description = "Start a cluster node in the foreground. SIGTERM or Ctrl-C shuts it down gracefully.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "F sets keys of steel.*, for instance, for a node that cleans and feeds runs:",
+            "The file F sets steel.* keys. For example, a node that preprocesses data and streams it to" + " runs:",
             "",
             "  steel {",
             "    node { name = data-2, dir = data-2, host = 127.0.0.1, port = 7702, roles = [data] }",
             "    cluster.seed-nodes = [\"127.0.0.1:7701\"]   # control nodes, such as steel up --join-port 7701",
             "    data.threads = 4",
-            "    data.copies = [{of = /corpus, at = /ssd/corpus}]   # where it has what recipes name, if elsewhere",
+            "    data.copies = [{of = /corpus, at = /ssd/corpus}]   # local copies of paths that recipes" + " name",
             "  }",
             "",
-            "Roles: data cleans, and needs the inputs and outputs of jobs under the paths of all other nodes; it feeds"
-                    + " runs whose shards it has; control runs jobs, API and dashboard; gpu has workers,"
-                    + " with or without the others, and needs no folder of theirs."
+            "Roles: control runs the job scheduler, the API and the dashboard. gpu runs CPU or GPU"
+                    + " workers and needs no shared folder. data streams its shards to runs and preprocesses data,"
+                    + " for which it needs the jobs' inputs and outputs at the same paths as all other nodes. A"
+                    + " node can have several roles."
         })
 public final class NodeCommand implements Callable<Integer> {
     private static final int LONG_JOIN_S = 20;
@@ -64,49 +65,46 @@ public final class NodeCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = "--join",
-            paramLabel = "BUNDLE",
-            description = "The machine's join file, or an invitation, from steel cert.")
+    @Option(names = "--join", paramLabel = "BUNDLE", description = "Join file or invitation, created by steel cert.")
     private Path joinFile;
 
     @Option(
             names = "--config",
             paramLabel = "F",
-            description = "Settings of the node (HOCON). With --join: settings to add to those of the join file.")
+            description = "Node settings (HOCON). With --join they are added to those of the join file.")
     private Path configFile;
 
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "With --join: worker processes (default: one per GPU, else one per core, at most "
-                    + UpCommand.MOST_WORKERS_UNASKED + ").")
+            description = "With --join: number of worker processes (default: one per GPU, otherwise one per CPU core,"
+                    + " at most " + UpCommand.MOST_WORKERS_UNASKED + ").")
     private Integer workers;
 
     @Option(
             names = "--dir",
             paramLabel = "D",
-            description = "With --join: folder of the node's files (default: steel-NAME).")
+            description = "With --join: folder for the node's files (default: steel-NAME).")
     private Path dir;
 
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS",
-            description = "With --join: local address to listen at if other machines reach this one through NAT or"
+            description = "With --join: local address to listen on if other machines reach this one through NAT or"
                     + " published container ports; 0.0.0.0 means all (default: the address in the join file).")
     private String bind;
 
     @Option(
             names = "--https",
-            description = "With --join, on the control node: API and dashboard answer other machines, too, by HTTPS.")
+            description = "With --join, on a control node: also serve the API and dashboard to other machines, over"
+                    + " HTTPS.")
     private boolean https;
 
     @Option(
             names = "--log-file",
             paramLabel = "F",
-            description =
-                    "Log into F, a JSON object a line, which never grows beyond 32 MB; four older ones are kept as F.1 to F.4"
-                            + " (default: standard error).")
+            description = "Write the log to F as JSON lines. The file is rotated at 32 MB, and four older files are"
+                    + " kept as F.1 to F.4 (default: standard error).")
     private Path logFile;
 
     @Mixin
@@ -121,11 +119,11 @@ public final class NodeCommand implements Callable<Integer> {
         if (joinFile == null && (workers != null || dir != null || https)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--workers, --dir and --https go with --join; with --config F they are keys of F");
+                    "--workers, --dir and --https require --join; with --config F alone, set them in F");
         }
         if (joinFile == null && bind != null) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--bind goes with --join; with --config F alone, set steel.node.bind in F");
+                    CommandFailure.USAGE, "--bind requires --join; with --config F alone, set steel.node.bind in F");
         }
         LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
         Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
@@ -226,7 +224,8 @@ public final class NodeCommand implements Callable<Integer> {
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--https is for the control node, which has API and dashboard; " + bundle.node() + " has neither");
+                    "--https is for a control node, which serves the API and dashboard; " + bundle.node()
+                            + " is not a control node");
         }
         return bundle.unpack(dir == null ? Path.of("steel-" + bundle.node()) : dir, slots(workers), https);
     }
@@ -298,10 +297,10 @@ public final class NodeCommand implements Callable<Integer> {
                 return;
             } catch (TimeoutException e) {
                 if (seconds == LONG_JOIN_S && node.refusal().isEmpty()) {
-                    err.println(
-                            "No control node has let this one in for " + LONG_JOIN_S + " s. Does " + settings.joins()
-                                    + " run, are its port and this node's open between the two machines, and are both files of one"
-                                    + " steel cert init? It is tried on.");
+                    err.println("No control node has accepted this node for " + LONG_JOIN_S + " s. Check that "
+                            + settings.joins()
+                            + " is running, that its port and this node's port are open between the two machines, and that"
+                            + " both join files come from the same steel cert init. Still trying.");
                     err.flush();
                 }
             }
@@ -315,7 +314,7 @@ public final class NodeCommand implements Callable<Integer> {
     private int ended(CompletableFuture<Integer> end) throws InterruptedException, ExecutionException {
         int exitCode = end.get();
         if (!Invocation.of(spec).quiet()) {
-            spec.commandLine().getErr().println("Leaving the cluster; what is unfinished here is done elsewhere.");
+            spec.commandLine().getErr().println("Leaving the cluster; other nodes take over unfinished work.");
         }
         return exitCode;
     }

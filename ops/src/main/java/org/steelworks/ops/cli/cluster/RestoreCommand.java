@@ -16,14 +16,14 @@ import picocli.CommandLine.Spec;
 /** {@code steel restore}. */
 @Command(
         name = "restore",
-        description =
-                "Put a backup of a node's folder back where it was made; start the node then, and its jobs go on.",
+        description = "Restore a node's folder from a backup, to its original location. Its jobs resume when you"
+                + " start the node.",
         mixinStandardHelpOptions = true)
 public final class RestoreCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "What steel backup wrote.")
+    @Parameters(index = "0", paramLabel = "FILE", description = "Backup file written by steel backup.")
     private Path file;
 
     @Override

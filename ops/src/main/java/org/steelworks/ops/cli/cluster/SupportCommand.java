@@ -25,16 +25,15 @@ import picocli.CommandLine.Spec;
 /** {@code steel support}. */
 @Command(
         name = "support",
-        description =
-                "Pack what a bug report needs into one file: versions, machine, status, logs, events and recipes, without"
-                        + " data, weights, tokens and keys.",
+        description = "Create a support bundle for a bug report: versions, machine details, status, logs, events"
+                + " and recipes. It has no data, weights, tokens or keys.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "  steel support steel/node      # a node's folder: its logs, and what its jobs wrote of themselves",
-            "  steel support runs/mine       # the folder of a run",
+            "  steel support steel/node      # a node's folder: its logs and the records of its jobs",
+            "  steel support runs/mine       # a run folder",
             "",
-            "It is a zip of texts: look through it before you hand it on."
+            "The bundle is a zip of text files. Review it before you share it."
         })
 public final class SupportCommand implements Callable<Integer> {
     private static final DateTimeFormatter TIME =
@@ -43,7 +42,7 @@ public final class SupportCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(paramLabel = "DIR", arity = "0..*", description = "Folders of nodes and runs.")
+    @Parameters(paramLabel = "DIR", arity = "0..*", description = "Node folders and run folders.")
     private List<Path> folders = List.of();
 
     @Mixin
@@ -63,7 +62,7 @@ public final class SupportCommand implements Callable<Integer> {
                 ? out
                 : Path.of("steel-support-" + TIME.format(Clock.systemUTC().instant()) + ".zip");
         if (Files.exists(file)) {
-            throw new CommandFailure(CommandFailure.USAGE, file + " is there already: name another one with --out");
+            throw new CommandFailure(CommandFailure.USAGE, file + " already exists: name another file with --out");
         }
         PrintWriter err = spec.commandLine().getErr();
         try (SupportBundle bundle = new SupportBundle(file)) {

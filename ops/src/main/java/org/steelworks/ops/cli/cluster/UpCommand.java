@@ -20,8 +20,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel up}: a whole cluster on this machine, in the foreground. */
 @Command(
         name = "up",
-        description = "Start a cluster on this machine, in the foreground; Ctrl-C ends it. Started again with the same"
-                + " folder, it goes on with its jobs.",
+        description = "Start a cluster on this machine, in the foreground. Ctrl-C stops it. Its jobs resume when"
+                + " you start it again with the same folder.",
         mixinStandardHelpOptions = true)
 public final class UpCommand implements Callable<Integer> {
     static final int MOST_WORKERS_UNASKED = 4;
@@ -32,32 +32,36 @@ public final class UpCommand implements Callable<Integer> {
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "Worker processes (default: one per T cores, at most " + MOST_WORKERS_UNASKED + ").")
+            description =
+                    "Number of worker processes (default: one per T CPU cores, at most " + MOST_WORKERS_UNASKED + ").")
     private Integer workers;
 
-    @Option(names = "--dir", paramLabel = "D", description = "Folder of the cluster (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "Folder for the cluster's files (default: ${DEFAULT-VALUE}).")
     private Path dir = Path.of("steel-cluster");
 
     @Option(
             names = "--port",
             paramLabel = "P",
-            description = "Port of API and dashboard, 0 for a free one (default: ${DEFAULT-VALUE}).")
+            description = "Port of the API and dashboard, 0 for any free port (default: ${DEFAULT-VALUE}).")
     private int port = 7600;
 
     @Option(
             names = "--join-port",
             paramLabel = "P",
-            description = "Port of the control link at which nodes of steel node join; start the cluster again with the"
-                    + " same one (default: a free one, for a cluster of this node alone).")
+            description = "TCP port at which other nodes join with steel node. Use the same port after a restart"
+                    + " (default: any free port, for a single-node cluster).")
     private int joinPort;
 
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Threads of a worker's kernels (default: ${DEFAULT-VALUE}).")
+            description = "Compute threads per worker (default: ${DEFAULT-VALUE}).")
     private int threads = 1;
 
-    @Option(names = "--no-save", description = "Leave the token in the user's config folder as it is.")
+    @Option(names = "--no-save", description = "Do not save the token in the user's config folder.")
     private boolean noSave;
 
     @Override
@@ -88,7 +92,7 @@ public final class UpCommand implements Callable<Integer> {
                         + (port == 7600 ? "" : " --cluster " + node.url()) + ". Ctrl-C ends the cluster.");
             }
             int exitCode = end.get();
-            err.println("Ending; jobs that run go on when the cluster is started again.");
+            err.println("Shutting down; running jobs resume when the cluster is started again.");
             node.suspend(err::println);
             return exitCode;
         }

@@ -12,7 +12,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code steel version}. */
-@Command(name = "version", description = "Print versions.", mixinStandardHelpOptions = true)
+@Command(
+        name = "version",
+        description = "Print the versions of Steelworks and its libraries.",
+        mixinStandardHelpOptions = true)
 public final class VersionCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;

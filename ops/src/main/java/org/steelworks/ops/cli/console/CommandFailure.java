@@ -36,7 +36,7 @@ public final class CommandFailure extends RuntimeException {
     /** Fails with a usage error unless the option's value is within the range. */
     public static void checkRange(String option, int value, int min, int max) {
         if (value < min || value > max) {
-            throw new CommandFailure(USAGE, option + " is " + value + ": give one from " + min + " to " + max);
+            throw new CommandFailure(USAGE, option + " is " + value + ": give a value from " + min + " to " + max);
         }
     }
 }

@@ -16,7 +16,7 @@ public final class Confirmed {
     @Option(
             names = "--yes",
             paramLabel = "NAME",
-            description = "The same name again, in place of the question on a terminal.")
+            description = "Confirm without a prompt, by repeating the target's name.")
     private String yes;
 
     /**
@@ -29,7 +29,7 @@ public final class Confirmed {
         String given = yes;
         Streams streams = Invocation.of(spec).streams();
         if (given == null && streams.terminal()) {
-            streams.err().print(what + ". Type " + name + " to go on: ");
+            streams.err().print(what + ". Type " + name + " to continue: ");
             streams.err().flush();
             given = new BufferedReader(new InputStreamReader(streams.in(), StandardCharsets.UTF_8)).readLine();
         }

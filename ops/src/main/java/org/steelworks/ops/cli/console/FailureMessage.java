@@ -66,7 +66,7 @@ public record FailureMessage(int exitCode, String text) {
         }
         if (failure instanceof FileAlreadyExistsException) {
             return new FailureMessage(
-                    CommandFailure.USAGE, bare ? text + ": is there already; give another name or remove it" : text);
+                    CommandFailure.USAGE, bare ? text + ": already exists; give another name or remove it" : text);
         }
         if (failure instanceof AccessDeniedException) {
             return new FailureMessage(
@@ -84,7 +84,7 @@ public record FailureMessage(int exitCode, String text) {
             return of(failure.getCause());
         }
         if (failure instanceof CharacterCodingException) {
-            return new FailureMessage(CommandFailure.FAILED, "a text is not UTF-8: save it as UTF-8");
+            return new FailureMessage(CommandFailure.FAILED, "the input is not valid UTF-8: save it as UTF-8");
         }
         if (failure instanceof IllegalArgumentException && failure.getMessage() != null) {
             return new FailureMessage(CommandFailure.USAGE, failure.getMessage());
@@ -93,7 +93,7 @@ public record FailureMessage(int exitCode, String text) {
             return new FailureMessage(
                     CommandFailure.FAILED,
                     "there is not enough memory (" + failure.getMessage()
-                            + "): take a smaller model or fewer, shorter sequences, or a machine with more memory");
+                            + "): use a smaller model, fewer or shorter sequences, or a machine with more memory");
         }
         if (failure instanceof java.io.IOException && failure.getMessage() != null) {
             return new FailureMessage(CommandFailure.FAILED, failure.getMessage());

@@ -21,8 +21,9 @@ import picocli.CommandLine.ParseResult;
  * cache once the whole command line is known to be valid, so the command itself sees only local folders.
  */
 public final class HubArguments {
-    public static final String MODEL = "Model folder, checkpoint, run or hub name (owner/name[@revision]).";
-    public static final String TOKENIZER = "Folder or hub name of the tokenizer.";
+    public static final String MODEL =
+            "Model folder, checkpoint, run folder or Hugging Face Hub name (owner/name[@revision]).";
+    public static final String TOKENIZER = "Tokenizer folder or Hugging Face Hub name.";
 
     /** Marks an argument that names a whole model. */
     public static final class Model implements ITypeConverter<Path> {

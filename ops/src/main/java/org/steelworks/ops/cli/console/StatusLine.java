@@ -24,7 +24,7 @@ public final class StatusLine implements AutoCloseable {
     private boolean open;
 
     /** A line as wide as the launcher found the terminal. */
-    StatusLine(Streams streams, boolean quiet, LongSupplier nanoClock) {
+    public StatusLine(Streams streams, boolean quiet, LongSupplier nanoClock) {
         this(streams, quiet, Integer.getInteger("steel.columns", 0), DisplayWidth.ofLocale(locale()), nanoClock);
     }
 

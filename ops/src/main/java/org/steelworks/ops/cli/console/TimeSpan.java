@@ -24,7 +24,7 @@ public record TimeSpan(long seconds, String text) {
         Matcher matcher = SPAN.matcher(text);
         if (!matcher.matches()) {
             throw new TypeConversionException(
-                    "'" + text + "' is no length of time: write a whole number with s, m, h or d, such as 30d");
+                    "'" + text + "' is not a duration: write a whole number with s, m, h or d, such as 30d");
         }
         return new TimeSpan(Long.parseLong(matcher.group(1)) * SECONDS.get(matcher.group(2)), text);
     }

@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel convert}: raw data sets as documents, not cleaned, and fine-tuning sets as examples. */
 @Command(
         name = "convert",
-        description = "Turn raw data sets into documents, one {\"text\"} a line, and fine-tuning sets into examples.",
+        description = "Convert raw datasets to JSONL documents, one {\"text\"} per line, and fine-tuning datasets"
+                + " to examples.",
         mixinStandardHelpOptions = true)
 public final class ConvertCommand implements Callable<Integer> {
     @Spec
@@ -38,7 +39,8 @@ public final class ConvertCommand implements Callable<Integer> {
             names = "--format",
             required = true,
             paramLabel = "FORMAT",
-            description = "Raw format: ${COMPLETION-CANDIDATES}; auto decides per file by its content.",
+            description = "Input format: ${COMPLETION-CANDIDATES}. auto detects the format of each file from its"
+                    + " content.",
             completionCandidates = SetNameCandidates.class)
     private String format;
 
@@ -47,18 +49,17 @@ public final class ConvertCommand implements Callable<Integer> {
             required = true,
             arity = "1..*",
             paramLabel = "PATH",
-            description = "Files and folders of the data set.")
+            description = "Files and folders of the dataset.")
     private List<Path> in;
 
-    @Option(names = "--out", required = true, paramLabel = "D", description = "Folder for the documents.")
+    @Option(names = "--out", required = true, paramLabel = "D", description = "Output folder.")
     private Path out;
 
     @Option(
             names = "--text-field",
             paramLabel = "KEY",
-            description =
-                    "Key or column that holds the text of plain records (default: ${DEFAULT-VALUE});"
-                            + " a dot leads into an object, and of several with commas between them the first that a record has counts.")
+            description = "Key or column that holds a record's text (default: ${DEFAULT-VALUE}). Use dots for nested"
+                    + " keys. With a comma-separated list, the first key that a record has is used.")
     private String textField = TextField.TEXT.name();
 
     @Mixin
@@ -68,16 +69,16 @@ public final class ConvertCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Counts the tokens of infinity-instruct, of which short conversations are kept.")
+            description = "Tokenizer for the length filter of infinity-instruct, which keeps only short conversations.")
     private Path tokenizer;
 
-    @Option(names = "--compat", description = "Repeat the original program's defects.")
+    @Option(names = "--compat", description = "Reproduce Steel-LLM's conversion, including its bugs.")
     private boolean compat;
 
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Batches converted at a time (default: the machine's cores).")
+            description = "Number of batches converted in parallel (default: the number of CPU cores).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(names = "--json", description = "Print the report as JSON.")

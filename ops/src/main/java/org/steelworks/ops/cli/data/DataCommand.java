@@ -47,9 +47,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel data}: changes the data of a training run, or shows the examples of one. */
 @Command(
         name = "data",
-        description =
-                "Show the examples of a fine-tuning recipe as the model will see them, or change the data of a training run,"
-                        + " whether it is going on or stopped: add packed shards, or give its shard sets other weights.",
+        description = "Preview the examples of a fine-tuning recipe, or add shards to a running or stopped run and"
+                + " change its data mixture.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(show | add | mix | example)")
 public final class DataCommand implements Runnable {
@@ -62,16 +61,18 @@ public final class DataCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do with the data: show, add, mix or example");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: show, add, mix or example");
     }
 
     @Command(
             name = "show",
             description = {
-                "Print examples of a recipe of kind sft, dpo or grpo as the model will see them, what is learnt between « and"
-                        + " »; then how long all of them are, and how many are cut, left out or no examples, and why.",
-                "With --json every example is a line with its ids and labels; -100 is the label of what is not learnt. Of a"
-                        + " pair, rejected_ids and rejected_labels are the answer that is not preferred."
+                "Print examples of an sft, dpo or grpo recipe as the model sees them. Tokens that count in"
+                        + " the loss are between « and ». Then print length statistics, and how many records are"
+                        + " truncated, skipped or invalid, and why.",
+                "With --json, each example is one line with its token IDs and labels. The label -100 masks a"
+                        + " token from the loss. In a preference pair, rejected_ids and rejected_labels hold the"
+                        + " rejected answer."
             },
             mixinStandardHelpOptions = true)
     int show(
@@ -80,9 +81,9 @@ public final class DataCommand implements Runnable {
                             names = "--examples",
                             paramLabel = "N",
                             defaultValue = "3",
-                            description = "Examples that are printed as text (default: ${DEFAULT-VALUE}).")
+                            description = "Number of examples to print as text (default: ${DEFAULT-VALUE}).")
                     int count,
-            @Option(names = "--json", description = "Print all examples as lines of JSON.") boolean json)
+            @Option(names = "--json", description = "Print all examples as JSON lines.") boolean json)
             throws IOException {
         Recipe read = recipe.read();
         RunSpec run = read.spec();
@@ -110,13 +111,14 @@ public final class DataCommand implements Runnable {
             PrintWriter about = json ? spec.commandLine().getErr() : out;
             counts.lines().forEach(about::println);
             if (!view.firstBad().isEmpty()) {
-                about.println("the first that is no example: " + view.firstBad());
+                about.println("first invalid record: " + view.firstBad());
             }
         }
         if (!view.refusal().isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
-                    "a run refuses these examples: " + view.refusal() + "; see docs/reference/example-formats.md");
+                    "training would reject these examples: " + view.refusal()
+                            + "; see docs/reference/example-formats.md");
         }
         return 0;
     }
@@ -125,42 +127,38 @@ public final class DataCommand implements Runnable {
             name = "add",
             description = {
                 "Add packed shards to the data of a training run.",
-                "What the run has not trained yet in its present pass and the new blocks are mixed; what it has trained"
-                        + " does not come again in this pass. A run that is going on takes them in between two steps, another"
-                        + " one when it goes on; events.jsonl says behind which step. A shard that the run has already is"
-                        + " refused.",
+                "The new blocks are shuffled with the blocks that remain in the current epoch. Blocks that"
+                        + " were already trained on are not repeated in this epoch. A running run adds the shards"
+                        + " between two steps, and a stopped run when it resumes. events.jsonl records the step. A"
+                        + " shard that the run already has is rejected.",
                 "",
-                "steel data add ID PATH...        for a job of a cluster",
-                "steel data add --dir D PATH...   for a run of steel train that is not going on"
+                "steel data add ID PATH...        for a cluster job",
+                "steel data add --dir D PATH...   for a stopped run of steel train"
             },
             mixinStandardHelpOptions = true)
     int add(
             @Mixin ClusterOptions cluster,
             @Mixin UploadOptions uploads,
-            @Option(
-                            names = "--dir",
-                            paramLabel = "D",
-                            description = "Folder of a run of steel train, in place of a job's ID.")
+            @Option(names = "--dir", paramLabel = "D", description = "Run folder of steel train, instead of a job ID.")
                     Path dir,
             @Option(
                             names = "--set",
                             paramLabel = "SET",
                             description =
-                                    "The shard set of data.train that they are for: its number, from 0, or its path."
-                                            + " Not needed where the run has one.")
+                                    "Shard set of data.train to add to: its index, from 0, or its path. Optional if the run has"
+                                            + " only one set.")
                     String set,
             @Parameters(
                             arity = "1..*",
                             paramLabel = "[ID] PATH",
-                            description = "The job, unless --dir is given; then shard files, or folders of them.")
+                            description = "Job ID (omit it with --dir), followed by shard files or folders.")
                     List<String> arguments)
             throws IOException, InterruptedException {
         List<Path> paths = arguments.subList(dir == null ? 1 : 0, arguments.size()).stream()
                 .map(path -> Path.of(path).toAbsolutePath().normalize())
                 .toList();
         if (paths.isEmpty()) {
-            throw new ParameterException(
-                    spec.commandLine(), "name at least one shard file, or folder of them, behind the job's ID");
+            throw new ParameterException(spec.commandLine(), "name at least one shard file or folder after the job ID");
         }
         String named = set == null ? null : named(set);
         if (dir == null) {
@@ -174,7 +172,8 @@ public final class DataCommand implements Runnable {
     @Command(
             name = "example",
             description = {
-                "Write questions about the quickstart's small world, with recipes that teach its model to answer them.",
+                "Write a sample fine-tuning dataset about the quickstart's corpus, with recipes that train"
+                        + " the quickstart's model on it.",
                 "",
                 "steel quickstart",
                 "steel data example chat",
@@ -186,9 +185,9 @@ public final class DataCommand implements Runnable {
                             names = "--model",
                             paramLabel = "M",
                             defaultValue = QUICKSTART_RUN,
-                            description = "Folder or hub name of the model to begin with (default: ${DEFAULT-VALUE}).")
+                            description = "Base model: a folder or Hugging Face Hub name (default: ${DEFAULT-VALUE}).")
                     Path model,
-            @Parameters(paramLabel = "D", description = "Folder for them; made where it is not there.") Path dir)
+            @Parameters(paramLabel = "D", description = "Output folder. It is created if necessary.") Path dir)
             throws IOException {
         Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.onHub(model);
         List<Path> written = name.isPresent() ? ExampleFolder.write(dir, name.get()) : ExampleFolder.write(dir, model);
@@ -199,30 +198,27 @@ public final class DataCommand implements Runnable {
     @Command(
             name = "mix",
             description = {
-                "Draw the samples of a training run from its shard sets with other weights.",
-                "From its next generation on a run that is going on, another one from its next step on, takes samples in"
-                        + " the new proportion; each set goes on in its order where it stood, so no block comes twice in a"
-                        + " pass or is left out. A set that is not named keeps its weight; one with the weight 0 rests until it"
-                        + " gets another. The recipe stays as it is. events.jsonl says behind which step the weights"
-                        + " changed.",
+                "Change the data mixture of a training run: the sampling weights of its shard sets.",
+                "A running run uses the new weights from its next generation (the next time its worker group"
+                        + " is formed), and a stopped run from its next step. Each set continues from its current"
+                        + " position, so no block is repeated or skipped in an epoch. Sets that you do not name keep"
+                        + " their weights. Weight 0 pauses a set. The recipe is not changed. events.jsonl records the"
+                        + " step after which the weights changed.",
                 "",
-                "steel data mix ID SET=WEIGHT...        for a job of a cluster",
-                "steel data mix --dir D SET=WEIGHT...   for a run of steel train that is not going on"
+                "steel data mix ID SET=WEIGHT...        for a cluster job",
+                "steel data mix --dir D SET=WEIGHT...   for a stopped run of steel train"
             },
             mixinStandardHelpOptions = true)
     int mix(
             @Mixin ClusterOptions cluster,
-            @Option(
-                            names = "--dir",
-                            paramLabel = "D",
-                            description = "Folder of a run of steel train, in place of a job's ID.")
+            @Option(names = "--dir", paramLabel = "D", description = "Run folder of steel train, instead of a job ID.")
                     Path dir,
             @Parameters(
                             arity = "1..*",
                             paramLabel = "[ID] SET=WEIGHT",
                             description =
-                                    "The job, unless --dir is given; then shard sets of data.train, by number, from 0, or"
-                                            + " by path, with their weights.")
+                                    "Job ID (omit it with --dir), followed by shard sets of data.train with their weights. Name a"
+                                            + " set by its index, from 0, or its path.")
                     List<String> arguments)
             throws IOException, InterruptedException {
         Map<String, Double> weights = weights(arguments.subList(dir == null ? 1 : 0, arguments.size()));
@@ -240,7 +236,8 @@ public final class DataCommand implements Runnable {
             int equals = argument.lastIndexOf('=');
             if (equals < 1) {
                 throw new ParameterException(
-                        spec.commandLine(), "'" + argument + "' is no SET=WEIGHT; write for example 0=2.5");
+                        spec.commandLine(),
+                        "'" + argument + "' is not of the form SET=WEIGHT; write for example 0=2.5");
             }
             if (weights.put(named(argument.substring(0, equals)), number(argument, equals + 1)) != null) {
                 throw new ParameterException(
@@ -249,7 +246,7 @@ public final class DataCommand implements Runnable {
         }
         if (weights.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "name at least one shard set with its weight, SET=WEIGHT, behind the job's ID");
+                    spec.commandLine(), "name at least one shard set with its weight, SET=WEIGHT, after the job ID");
         }
         return weights;
     }
@@ -259,7 +256,9 @@ public final class DataCommand implements Runnable {
             return Double.parseDouble(argument.substring(from));
         } catch (NumberFormatException e) {
             throw new ParameterException(
-                    spec.commandLine(), "'" + argument + "' has no number as weight; write for example 0=2.5", e);
+                    spec.commandLine(),
+                    "'" + argument + "' has a weight that is not a number; write for example 0=2.5",
+                    e);
         }
     }
 

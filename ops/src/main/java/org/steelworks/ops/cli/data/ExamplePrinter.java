@@ -31,11 +31,12 @@ final class ExamplePrinter {
             int[] row = example.rows().get(i);
             long learnt = Arrays.stream(row).filter(MarkedToken::isLearnt).count();
             out.println("── " + example.file() + ", line " + example.line() + (isPair ? ", " + PAIR.get(i) : "")
-                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + learnt + " learnt");
+                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + learnt
+                    + " in the loss");
             out.println(marked(row));
         }
         if (example.fields() != null) {
-            out.println("── its reward sees: " + example.fields());
+            out.println("── reward input: " + example.fields());
         }
     }
 

@@ -34,9 +34,9 @@ import picocli.CommandLine.Spec;
 /** {@code steel pack}: documents as token files for training. */
 @Command(
         name = "pack",
-        description = "Turn documents into token files for training.",
+        description = "Tokenize documents and pack them into shards (token files) for pretraining.",
         mixinStandardHelpOptions = true,
-        footer = {"", "steel pack inspect F looks into a token file."})
+        footer = {"", "steel pack inspect F shows the contents of a shard."})
 public final class PackCommand implements Callable<Integer> {
     /** What the original ran. */
     private static final int ORIGINAL_PROCESSES = 64;
@@ -46,7 +46,7 @@ public final class PackCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--in", arity = "1..*", paramLabel = "PATH", description = "Files and folders of *.jsonl.")
+    @Option(names = "--in", arity = "1..*", paramLabel = "PATH", description = "JSONL files, or folders of them.")
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -56,35 +56,42 @@ public final class PackCommand implements Callable<Integer> {
             description = HubArguments.TOKENIZER)
     private Path tokenizer;
 
-    @Option(names = "--out", paramLabel = "D", description = "Folder for the token files and their index.")
+    @Option(names = "--out", paramLabel = "D", description = "Output folder for the shards and their index.")
     private Path out;
 
     @Option(
             names = "--block",
             paramLabel = "N",
-            description = "Tokens of a block, one more than a sequence (default: ${DEFAULT-VALUE}).")
+            description = "Tokens per block: the sequence length plus one (default: ${DEFAULT-VALUE}).")
     private int block = 2049;
 
-    @Option(names = "--blocks-per-shard", paramLabel = "K", description = "Blocks of every file (default: what fits).")
+    @Option(
+            names = "--blocks-per-shard",
+            paramLabel = "K",
+            description = "Blocks per shard (default: 16384, or fewer if all text fits into one shard).")
     private int blocksPerShard = PackSpec.FIT;
 
-    @Option(names = "--compat", description = "Repeat order, remainder and defects of the original program.")
+    @Option(names = "--compat", description = "Reproduce Steel-LLM's packing: its order, remainder handling and bugs.")
     private boolean compat;
 
     @Option(
             names = "--set",
             paramLabel = "NAME",
-            description = "Where rows keep their text, and with --compat how files are named: chat, sky, starcode,"
-                    + " wanjuan_zh, wanjuan_en (default: ${DEFAULT-VALUE}).")
+            description = "Dataset layout, which selects the text field and, with --compat, the file names: chat, sky,"
+                    + " starcode, wanjuan_zh or wanjuan_en (default: ${DEFAULT-VALUE}).")
     private String set = "chat";
 
     @Option(
             names = "--processes",
             paramLabel = "N",
-            description = "With --compat: processes that the original would have run (default: ${DEFAULT-VALUE}).")
+            description =
+                    "With --compat: number of Steel-LLM packing processes to emulate (default: ${DEFAULT-VALUE}).")
     private int processes = ORIGINAL_PROCESSES;
 
-    @Option(names = "--threads", paramLabel = "T", description = "Threads that encode (default: the machine's cores).")
+    @Option(
+            names = "--threads",
+            paramLabel = "T",
+            description = "Number of tokenizer threads (default: the number of CPU cores).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(names = "--json", description = "Print the result as JSON.")
@@ -94,7 +101,7 @@ public final class PackCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (in.isEmpty() || tokenizer == null || out == null) {
             throw new ParameterException(
-                    spec.commandLine(), "say what to pack: --in PATH, --tokenizer DIR and --out D");
+                    spec.commandLine(), "missing options: give --in PATH, --tokenizer DIR and --out D");
         }
         if (!Files.isDirectory(tokenizer)) {
             throw new NoSuchFileException(
@@ -155,21 +162,21 @@ public final class PackCommand implements Callable<Integer> {
 
     @Command(
             name = "inspect",
-            description = "Print a token file's header and blocks, as ids and text.",
+            description = "Print a shard's header, and its blocks as token IDs and text.",
             mixinStandardHelpOptions = true)
     int inspect(
-            @Parameters(paramLabel = "F", description = "Token file (*.bin).") Path file,
-            @Option(names = "--block", paramLabel = "N", description = "Tokens of a block (default: the index's).")
+            @Parameters(paramLabel = "F", description = "Shard file (*.bin).") Path file,
+            @Option(names = "--block", paramLabel = "N", description = "Tokens per block (default: from the index).")
                     Integer length,
             @Option(
                             names = "--tokenizer",
                             paramLabel = "DIR",
                             converter = HubArguments.Tokenizer.class,
-                            description = "Decodes (default: the one beside F).")
+                            description = "Tokenizer for decoding (default: the one next to F).")
                     Path words,
             @Option(names = "--first", defaultValue = "0", paramLabel = "B", description = "First block to show.")
                     long first,
-            @Option(names = "--count", defaultValue = "1", paramLabel = "N", description = "How many blocks to show.")
+            @Option(names = "--count", defaultValue = "1", paramLabel = "N", description = "Number of blocks to show.")
                     int count,
             @Option(names = "--json", description = "Print JSON.") boolean asJson)
             throws IOException {

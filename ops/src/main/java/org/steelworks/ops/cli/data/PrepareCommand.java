@@ -29,12 +29,13 @@ import picocli.CommandLine.Spec;
 /** {@code steel prepare}: cleans raw text. */
 @Command(
         name = "prepare",
-        description = "Clean raw text by a recipe of operators.",
+        description = "Preprocess raw text: clean, filter and deduplicate it with a recipe of operators.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Every --in becomes one file of documents in D, beside report.json, quarantine.jsonl and, with --trace"
-                    + " or --trace-sample, trace.jsonl. Stopped at any moment, the same command goes on where it was."
+            "Each --in becomes one JSONL file in D, next to report.json, quarantine.jsonl and, with"
+                    + " --trace or --trace-sample, trace.jsonl. After an interruption, run the same command to"
+                    + " resume."
         })
 public final class PrepareCommand implements Callable<Integer> {
     @Spec
@@ -53,39 +54,35 @@ public final class PrepareCommand implements Callable<Integer> {
     @Option(
             names = "--recipe",
             paramLabel = "NAME|FILE",
-            description =
-                    "Operators: steel-text, steel-text-corrected, steel-text-perplexity, steel-code or a Data-Juicer recipe file.")
+            description = "Operator recipe: steel-text, steel-text-corrected, steel-text-perplexity, steel-code or a"
+                    + " Data-Juicer recipe file.")
     private String operators;
 
-    @Option(
-            names = "--out",
-            paramLabel = "D",
-            description = "Folder for the documents (default: prepare.out of RECIPE).")
+    @Option(names = "--out", paramLabel = "D", description = "Output folder (default: prepare.out of RECIPE).")
     private Path out;
 
-    @Option(names = "--trace", description = "Write trace.jsonl: what became of every document, and why.")
+    @Option(names = "--trace", description = "Write trace.jsonl, which records what happened to each document and why.")
     private boolean trace;
 
     @Option(
             names = "--trace-sample",
             paramLabel = "N",
-            description = "The same for N documents, chosen as if by lot: always the same for the same inputs.")
+            description = "Trace a random sample of N documents. The same inputs give the same sample.")
     private Integer traceSample;
 
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
             completionCandidates = FormatNames.class,
-            description = "Raw format of all inputs: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}, decided per"
-                    + " file by its content).")
+            description = "Format of all inputs: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}, detected from"
+                    + " each file's content).")
     private String format = RawFormat.AUTO.key();
 
     @Option(
             names = "--text-field",
             paramLabel = "KEY",
-            description =
-                    "Key or column that holds the text of plain records (default: ${DEFAULT-VALUE});"
-                            + " a dot leads into an object, and of several with commas between them the first that a record has counts.")
+            description = "Key or column that holds a record's text (default: ${DEFAULT-VALUE}). Use dots for nested"
+                    + " keys. With a comma-separated list, the first key that a record has is used.")
     private String textField = TextField.TEXT.name();
 
     @Mixin
@@ -97,7 +94,8 @@ public final class PrepareCommand implements Callable<Integer> {
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Batches cleaned at a time (default: the machine's cores); the result does not depend on it.")
+            description = "Number of batches processed in parallel (default: the number of CPU cores). The result does"
+                    + " not depend on it.")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(names = "--json", description = "Print the report as JSON.")
@@ -132,12 +130,12 @@ public final class PrepareCommand implements Callable<Integer> {
         }
         if (inputs.isEmpty() || names == null) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "say what to clean and how: RECIPE, or --in PATH and --recipe NAME|FILE");
+                    CommandFailure.USAGE, "missing input: give RECIPE, or --in PATH and --recipe NAME|FILE");
         }
         if (folder == null) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "say where the documents go: --out D" + (recipe == null ? "" : ", or prepare.out in " + recipe));
+                    "missing output folder: give --out D" + (recipe == null ? "" : ", or prepare.out in " + recipe));
         }
         if (traceSample != null && (traceSample < 1 || traceSample > PrepareSpec.LARGEST_SAMPLE)) {
             throw new CommandFailure(
@@ -159,7 +157,8 @@ public final class PrepareCommand implements Callable<Integer> {
         if (!cleaning.unusedKeys().isEmpty()) {
             spec.commandLine()
                     .getErr()
-                    .println(names + ": without effect here are " + String.join(", ", cleaning.unusedKeys()));
+                    .println(names + ": these settings have no effect here: "
+                            + String.join(", ", cleaning.unusedKeys()));
         }
         PrepareSpec wanted = PrepareSpec.of(
                         InputNames.sets(inputs, RawFormat.of(format), new TextField(textField), files, cleaning),

@@ -96,7 +96,7 @@ final class PrepareOutcome {
             stdout.println("dropped most: " + DropCounts.most(report));
         }
         if (!total.leftOut().isEmpty()) {
-            stdout.println("fields that the format's rule leaves out of documents: "
+            stdout.println("fields that this format omits from documents: "
                     + total.leftOut().entrySet().stream()
                             .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
                             .limit(CAUSES)

@@ -9,14 +9,15 @@ public final class TextOptions {
     @Option(
             names = "--document",
             paramLabel = "file|paragraph|line",
-            description = "What a document is in a text file (default: file); a file that is longer than the"
-                    + " recipe takes is cut between paragraphs.")
+            description = "What counts as one document in a text file (default: file). A file longer than the recipe"
+                    + " allows is split between paragraphs.")
     private String document;
 
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
-            description = "Encoding of all text, such as gb18030 or big5 (default: decided per file by its content).")
+            description = "Character encoding of all inputs, such as gb18030 or big5 (default: detected from each"
+                    + " file's content).")
     private String encoding;
 
     public TextFiles read() {

@@ -111,7 +111,7 @@ final class TokenLines implements AutoCloseable {
         try {
             return CanonicalJson.read(text, "standard input, line " + line.number());
         } catch (IllegalArgumentException e) {
-            throw new WrongLine(line.number(), "is not JSON (" + cause(e) + "); give one JSON object a line");
+            throw new WrongLine(line.number(), "is not JSON (" + cause(e) + "); give one JSON object per line");
         }
     }
 
@@ -122,7 +122,7 @@ final class TokenLines implements AutoCloseable {
 
     private void appendIds(StringBuilder answers, Line line, JsonNode text) {
         if (!text.isTextual()) {
-            throw new WrongLine(line.number(), "has no \"text\" that is a string; or is --decode meant?");
+            throw new WrongLine(line.number(), "has no string field \"text\"; did you mean --decode?");
         }
         int[] ids;
         try {
@@ -139,7 +139,7 @@ final class TokenLines implements AutoCloseable {
 
     private void appendText(StringBuilder answers, Line line, JsonNode list) {
         if (!list.isArray()) {
-            throw new WrongLine(line.number(), "has no \"ids\" that is a list");
+            throw new WrongLine(line.number(), "has no list field \"ids\"");
         }
         int[] ids = new int[list.size()];
         for (int i = 0; i < ids.length; i++) {

@@ -18,12 +18,12 @@ import picocli.CommandLine.Spec;
 /** {@code steel tokenize}: texts to token ids and back, line by line. */
 @Command(
         name = "tokenize",
-        description = "Turn texts into token ids, or with --decode ids into texts.",
+        description = "Encode text to token IDs, or decode token IDs with --decode.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Reads one JSON object a line from standard input, {\"text\": …} or with --decode {\"ids\": […]}, and writes"
-                    + " one a line to standard output. Ends at the first line that is none."
+            "Reads JSON lines from standard input, {\"text\": …} or with --decode {\"ids\": […]}, and"
+                    + " writes JSON lines to standard output. Stops at the first invalid line."
         })
 public final class TokenizeCommand implements Callable<Integer> {
     @Spec
@@ -37,10 +37,13 @@ public final class TokenizeCommand implements Callable<Integer> {
             description = HubArguments.TOKENIZER)
     private Path tokenizer;
 
-    @Option(names = "--decode", description = "From ids to text; special tokens stand as their text.")
+    @Option(names = "--decode", description = "Decode token IDs to text. Special tokens are included.")
     private boolean decode;
 
-    @Option(names = "--threads", paramLabel = "T", description = "Threads that encode (default: the machine's cores).")
+    @Option(
+            names = "--threads",
+            paramLabel = "T",
+            description = "Number of tokenizer threads (default: the number of CPU cores).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Override

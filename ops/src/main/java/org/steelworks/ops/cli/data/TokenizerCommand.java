@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel tokenizer}: makes a tokenizer of one's own, and looks at one. */
 @Command(
         name = "tokenizer",
-        description = "Train a tokenizer on your own text, or see how well one fits it.",
+        description = "Train a BPE tokenizer on your own text, or inspect a tokenizer.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(train | show)")
 public final class TokenizerCommand implements Runnable {
@@ -34,15 +34,15 @@ public final class TokenizerCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do with the tokenizer: train or show");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: train or show");
     }
 
     @Command(
             name = "train",
             description = {
-                "Train a tokenizer on text: byte-level BPE that splits text as Qwen does, with its special tokens and chat"
-                        + " template.",
-                "The folder loads in transformers; the merges are those of Hugging Face's trainer on the same documents."
+                "Train a byte-level BPE tokenizer with Qwen's pre-tokenizer, special tokens and chat" + " template.",
+                "The output folder loads in transformers. The merges equal those of Hugging Face's trainer on"
+                        + " the same documents."
             },
             mixinStandardHelpOptions = true)
     int train(
@@ -51,26 +51,27 @@ public final class TokenizerCommand implements Runnable {
                             arity = "1..*",
                             required = true,
                             paramLabel = "PATH",
-                            description = "Files and folders of text, as for pack; best cleaned ones.")
+                            description = "Files and folders of text, as for steel pack, preferably preprocessed.")
                     List<Path> in,
             @Option(
                             names = "--vocab-size",
                             required = true,
                             paramLabel = "N",
-                            description = "Tokens at most, the 3 special ones included.")
+                            description = "Maximum vocabulary size, including the 3 special tokens.")
                     int size,
-            @Option(names = "--out", required = true, paramLabel = "D", description = "New folder of the tokenizer.")
+            @Option(names = "--out", required = true, paramLabel = "D", description = "Tokenizer folder to create.")
                     Path out,
             @Option(
                             names = "--min-frequency",
                             defaultValue = "0",
                             paramLabel = "N",
-                            description = "Merge pairs only that occur so often (default: ${DEFAULT-VALUE}).")
+                            description =
+                                    "Merge only pairs that occur at least this many times (default: ${DEFAULT-VALUE}).")
                     long leastCount,
             @Option(
                             names = "--threads",
                             paramLabel = "T",
-                            description = "Threads that count (default: the machine's cores).")
+                            description = "Number of threads for counting words (default: the number of CPU cores).")
                     Integer threads,
             @Option(names = "--json", description = "Print the result as JSON.") boolean json)
             throws IOException {
@@ -89,7 +90,7 @@ public final class TokenizerCommand implements Runnable {
         if (outcome.counted() < outcome.documents()) {
             err.printf(
                     Locale.ROOT,
-                    "Learned from %,d of the %,d documents, taken evenly: the words of more do not fit into memory.%n",
+                    "Learned from %,d of the %,d documents, sampled evenly: more do not fit into memory.%n",
                     outcome.counted(),
                     outcome.documents());
         }
@@ -138,8 +139,8 @@ public final class TokenizerCommand implements Runnable {
 
     @Command(
             name = "show",
-            description =
-                    "Show a tokenizer's size and special tokens, and with --in how many characters a token holds.",
+            description = "Show a tokenizer's vocabulary size and special tokens. With --in, also show characters per"
+                    + " token.",
             mixinStandardHelpOptions = true)
     int show(
             @Parameters(
@@ -157,7 +158,7 @@ public final class TokenizerCommand implements Runnable {
                             names = "--in",
                             arity = "1..*",
                             paramLabel = "PATH",
-                            description = "Text to try it on: files and folders, as for pack.")
+                            description = "Text to measure on: files and folders, as for steel pack.")
                     List<Path> in,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
@@ -218,7 +219,7 @@ public final class TokenizerCommand implements Runnable {
             return;
         }
         out.println();
-        out.printf("%-12s %10s %14s %s%n", "text", "documents", "characters", "characters a token");
+        out.printf("%-12s %10s %14s %s%n", "text", "documents", "characters", "characters per token");
         for (TokenRates.Rate rate : rates) {
             StringBuilder each = new StringBuilder();
             for (int i = 0; i < opened.size(); i++) {

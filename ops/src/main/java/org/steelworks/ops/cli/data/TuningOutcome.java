@@ -38,8 +38,7 @@ final class TuningOutcome {
         if (tokenizer == null) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    request.set().key() + " is kept by numbers of tokens: name the folder of the tokenizer that counts"
-                            + " them with --tokenizer");
+                    request.set().key() + " is filtered by token count: name a tokenizer folder with --tokenizer");
         }
         try (Tokenizer counting = Tokenizer.open(tokenizer)) {
             return run(command, request, text -> counting.encode(text).length);

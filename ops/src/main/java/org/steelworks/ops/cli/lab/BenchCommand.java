@@ -34,26 +34,49 @@ import picocli.CommandLine.Spec;
 /** {@code steel bench}: measures this machine, alone or beside PyTorch in the same run. */
 @Command(
         name = "bench",
-        description =
-                "Measure training, data and their parts, with --baseline beside the Python originals in the same run.",
+        description = "Benchmark training, inference and data processing. --baseline compares with PyTorch and"
+                + " other Python tools.",
         mixinStandardHelpOptions = true,
         subcommands = {BenchDataCommands.Prepare.class, BenchDataCommands.Tokenize.class, BenchDataCommands.Pack.class},
         footer = {
             "",
-            "A ratio is steel's figure divided by the baseline's, taken within each pair; the median of the pairs is"
-                    + " printed. docs/reference/benchmarks.md tells how the figures are made and what was found."
+            "A ratio is the Steelworks figure divided by the baseline figure of the same pair of runs."
+                    + " The median over all pairs is printed. docs/reference/benchmarks.md describes the"
+                    + " method and the results."
         })
 public final class BenchCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
-    /** The model that is measured. */
-    static final class Shape {
-        @Option(names = "--hidden", paramLabel = "N", description = "hidden_size (default: ${DEFAULT-VALUE}).")
+    /** The dimensions that every measured model has. */
+    static final class Size {
+        @Option(
+                names = "--hidden",
+                paramLabel = "N",
+                description = "hidden_size; a multiple of 64 for eval, serve, sft and rollout"
+                        + " (default: ${DEFAULT-VALUE}).")
         private int hidden = 512;
 
         @Option(names = "--layers", paramLabel = "N", description = "num_hidden_layers (default: ${DEFAULT-VALUE}).")
         private int layers = 8;
+
+        @Option(names = "--vocab", paramLabel = "N", description = "vocab_size (default: ${DEFAULT-VALUE}).")
+        private int vocabulary = 32000;
+    }
+
+    /** The length of the generated sequences. */
+    static final class NewTokens {
+        @Option(
+                names = "--new-tokens",
+                paramLabel = "N",
+                description = "Tokens to generate per sequence (default: ${DEFAULT-VALUE}).")
+        private int count = 64;
+    }
+
+    /** The model that is measured. */
+    static final class Shape {
+        @Mixin
+        private Size size;
 
         @Option(names = "--heads", paramLabel = "N", description = "num_attention_heads (default: ${DEFAULT-VALUE}).")
         private int heads = 8;
@@ -76,35 +99,35 @@ public final class BenchCommand implements Runnable {
         @Option(names = "--mlp", paramLabel = "N", description = "mlp_type (default: ${DEFAULT-VALUE}).")
         private MlpKind mlp = MlpKind.RAW;
 
-        @Option(names = "--vocab", paramLabel = "N", description = "vocab_size (default: ${DEFAULT-VALUE}).")
-        private int vocabulary = 32000;
-
-        @Option(names = "--seq", paramLabel = "N", description = "Tokens of a sequence (default: ${DEFAULT-VALUE}).")
+        @Option(
+                names = "--seq",
+                paramLabel = "N",
+                description = "Sequence length in tokens (default: ${DEFAULT-VALUE}).")
         private int sequence = 512;
 
         @Option(
                 names = "--micro",
                 paramLabel = "N",
-                description = "Sequences of a micro-batch (default: ${DEFAULT-VALUE}).")
+                description = "Micro-batch size in sequences (default: ${DEFAULT-VALUE}).")
         private int micro = 4;
 
         @Option(
                 names = "--accumulate",
                 paramLabel = "N",
-                description = "Micro-batches of a step (default: ${DEFAULT-VALUE}).")
+                description = "Gradient accumulation: micro-batches per step (default: ${DEFAULT-VALUE}).")
         private int accumulate = 2;
 
         private BenchModel model() {
             return new BenchModel(
-                    hidden,
-                    layers,
+                    size.hidden,
+                    size.layers,
                     heads,
                     intermediate,
                     experts,
                     div,
                     ffn,
                     mlp,
-                    vocabulary,
+                    size.vocabulary,
                     sequence,
                     micro,
                     accumulate);
@@ -118,13 +141,14 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "train",
-            description = "Tokens per second and peak memory of steel train, everything included.",
+            description = "Measure the end-to-end throughput (tokens per second) and peak memory of steel train.",
             mixinStandardHelpOptions = true,
             footer = {
                 "",
-                "Rivals of --against: eager (PyTorch as it ships), eager-malloc (with the allocator settings that our"
-                        + " workers get), compile and compile-malloc (each layer compiled; needs a C++ compiler). With"
-                        + " --workers 2 the baseline is DistributedDataParallel over Gloo with one thread each."
+                "Baselines for --against: eager (default PyTorch), eager-malloc (with the allocator settings"
+                        + " of Steelworks workers), compile and compile-malloc (torch.compile on each layer; needs a"
+                        + " C++ compiler). With --workers 2 the baseline is DistributedDataParallel over Gloo, with one"
+                        + " thread per process."
             })
     int train(
             @Mixin BenchPairs pairing,
@@ -133,18 +157,18 @@ public final class BenchCommand implements Runnable {
                             names = "--case",
                             paramLabel = "fp32|bf16-mixed",
                             defaultValue = "fp32",
-                            description = "What to compute in (default: ${DEFAULT-VALUE}).")
+                            description = "Precision (default: ${DEFAULT-VALUE}).")
                     String precision,
             @Option(
                             names = "--device",
                             paramLabel = "cpu|cuda",
                             defaultValue = "cpu",
-                            description = "What computes, on both sides (default: ${DEFAULT-VALUE}).")
+                            description = "Device for both Steelworks and the baseline (default: ${DEFAULT-VALUE}).")
                     String device,
             @Option(
                             names = "--against",
                             split = ",",
-                            paramLabel = "RIVAL",
+                            paramLabel = "BASELINE",
                             defaultValue = "eager,eager-malloc,compile",
                             description = "Baselines to run (default: ${DEFAULT-VALUE}).")
                     List<String> against,
@@ -152,36 +176,35 @@ public final class BenchCommand implements Runnable {
                             names = "--workers",
                             paramLabel = "N",
                             defaultValue = "1",
-                            description = "Worker processes (default: ${DEFAULT-VALUE}).")
+                            description = "Number of worker processes (default: ${DEFAULT-VALUE}).")
                     int workers,
             @Option(
                             names = "--threads",
                             paramLabel = "T",
                             defaultValue = "2",
                             description =
-                                    "Kernel threads of a worker (default: ${DEFAULT-VALUE}; one with --workers 2).")
+                                    "Compute threads per worker (default: ${DEFAULT-VALUE}; one with --workers 2).")
                     int threads,
             @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "5",
-                            description =
-                                    "Timed steps of a run; one more is run before them (default: ${DEFAULT-VALUE}).")
+                            description = "Timed steps per run, after one warm-up step (default: ${DEFAULT-VALUE}).")
                     int steps)
             throws IOException {
         int each = workers > 1 ? 1 : threads;
         TrainBench bench = new TrainBench(
                 BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, each, steps);
-        List<Baseline> rivals = new ArrayList<>();
-        against.forEach(name -> rivals.add(Baseline.of(name)));
+        List<Baseline> baselines = new ArrayList<>();
+        against.forEach(name -> baselines.add(Baseline.of(name)));
         TorchBaseline torch = pairing.torch();
         return pairing.measure(
-                torch, new TrainComparison(bench, torch, rivals, pairing.pairs(), pairing::progress)::run);
+                torch, new TrainComparison(bench, torch, baselines, pairing.pairs(), pairing::progress)::run);
     }
 
     @Command(
             name = "allreduce",
-            description = "Gradient exchange between worker processes, beside Gloo's all-reduce.",
+            description = "Measure the gradient exchange between worker processes. Baseline: Gloo's all-reduce.",
             mixinStandardHelpOptions = true)
     int allreduce(
             @Mixin BenchPairs pairing,
@@ -189,20 +212,19 @@ public final class BenchCommand implements Runnable {
                             names = "--mb",
                             paramLabel = "MiB",
                             defaultValue = "64",
-                            description = "Gradient in MiB (default: ${DEFAULT-VALUE}).")
+                            description = "Gradient size in MiB (default: ${DEFAULT-VALUE}).")
                     int mebibytes,
             @Option(
                             names = "--workers",
                             paramLabel = "N",
                             defaultValue = "2",
-                            description = "Worker processes (default: ${DEFAULT-VALUE}).")
+                            description = "Number of worker processes (default: ${DEFAULT-VALUE}).")
                     int workers,
             @Option(
                             names = "--rounds",
                             paramLabel = "N",
                             defaultValue = "40",
-                            description =
-                                    "Timed rounds of a run; twenty more are run before them (default: ${DEFAULT-VALUE}).")
+                            description = "Timed rounds per run, after 20 warm-up rounds (default: ${DEFAULT-VALUE}).")
                     int rounds)
             throws IOException {
         TorchBaseline torch = pairing.torch();
@@ -214,7 +236,7 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "checkpoint",
-            description = "Writing and publishing a checkpoint, beside torch.save.",
+            description = "Measure saving and publishing a checkpoint. Baseline: torch.save.",
             mixinStandardHelpOptions = true)
     int checkpoint(@Mixin BenchPairs pairing, @Mixin Shape shape) throws IOException {
         TorchBaseline torch = pairing.torch();
@@ -224,35 +246,36 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "generate",
-            description = "Greedy generation with a key-value cache: reading a prompt, then writing.",
+            description = "Measure greedy generation with a KV cache: prefill, then decoding.",
             mixinStandardHelpOptions = true)
     int generate(
             @Mixin BenchPairs pairing,
             @Mixin Shape shape,
-            @Option(
-                            names = "--new-tokens",
-                            paramLabel = "N",
-                            defaultValue = "64",
-                            description = "Tokens to write (default: ${DEFAULT-VALUE}).")
-                    int newTokens,
+            @Mixin NewTokens newTokens,
             @Option(
                             names = "--texts",
                             paramLabel = "N",
                             defaultValue = "1",
-                            description = "Texts to write side by side (default: ${DEFAULT-VALUE}).")
+                            description = "Batch size: sequences generated in parallel (default: ${DEFAULT-VALUE}).")
                     int texts,
             @Option(
                             names = "--threads",
                             paramLabel = "T",
                             defaultValue = "2",
-                            description = "Threads of the kernels (default: ${DEFAULT-VALUE}).")
+                            description = "Compute threads (default: ${DEFAULT-VALUE}).")
                     int threads)
             throws IOException {
         TorchBaseline torch = pairing.torch();
         return pairing.measure(
                 torch,
-                new GenerateBench(shape.model(), newTokens, texts, threads, torch, pairing.pairs(), pairing::progress)
-                        ::run);
+                new GenerateBench(
+                                shape.model(),
+                                newTokens.count,
+                                texts,
+                                threads,
+                                torch,
+                                pairing.pairs(),
+                                pairing::progress)::run);
     }
 
     /** A model that every program knows: Qwen2's architecture. */
@@ -260,35 +283,26 @@ public final class BenchCommand implements Runnable {
         private static final int HEAD = 64;
         private static final int POSITIONS = 1024;
 
-        @Option(
-                names = "--hidden",
-                paramLabel = "N",
-                description = "hidden_size, a multiple of 64 (default: ${DEFAULT-VALUE}).")
-        private int hidden = 512;
-
-        @Option(names = "--layers", paramLabel = "N", description = "num_hidden_layers (default: ${DEFAULT-VALUE}).")
-        private int layers = 8;
-
-        @Option(names = "--vocab", paramLabel = "N", description = "vocab_size (default: ${DEFAULT-VALUE}).")
-        private int vocabulary = 32000;
+        @Mixin
+        private Size size;
 
         @Option(
                 names = "--threads",
                 paramLabel = "T",
-                description = "Threads of the kernels, on both sides (default: ${DEFAULT-VALUE}).")
+                description = "Compute threads for both Steelworks and the baseline (default: ${DEFAULT-VALUE}).")
         private int threads = 1;
 
         private ModelSpec spec() {
             return new BenchModel(
-                            hidden,
-                            layers,
-                            hidden / HEAD,
-                            3 * hidden,
+                            size.hidden,
+                            size.layers,
+                            size.hidden / HEAD,
+                            3 * size.hidden,
                             1,
                             1,
                             FeedForwardKind.RAW,
                             MlpKind.RAW,
-                            vocabulary,
+                            size.vocabulary,
                             POSITIONS,
                             1,
                             1)
@@ -298,7 +312,7 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "eval",
-            description = "Questions by letters with five examples, beside lm-eval with transformers.",
+            description = "Measure 5-shot multiple-choice evaluation. Baseline: lm-eval with transformers.",
             mixinStandardHelpOptions = true)
     int eval(
             @Mixin BenchPairs pairing,
@@ -307,7 +321,7 @@ public final class BenchCommand implements Runnable {
                             names = "--questions",
                             paramLabel = "N",
                             defaultValue = "20",
-                            description = "Questions of a run, which are made (default: ${DEFAULT-VALUE}).")
+                            description = "Number of synthetic questions per run (default: ${DEFAULT-VALUE}).")
                     int questions)
             throws IOException {
         TorchBaseline programs = pairing.programs();
@@ -319,38 +333,38 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "serve",
-            description = "The server for one client and for eight at once, beside transformers and llama.cpp.",
+            description = "Measure the inference server with one and with eight concurrent clients. Baselines:"
+                    + " transformers and llama.cpp.",
             mixinStandardHelpOptions = true,
             footer = {
                 "",
-                "Rates are those of whole answers, the reading of their prompts included. A later letter's share is what"
-                        + " the second to fourth letter of a question take over HTTP, each, for one second of the first."
+                "Rates cover whole responses, including prefill. A later letter's share measures prefix"
+                        + " caching: the time to score each of a question's second to fourth choices over HTTP, divided"
+                        + " by the time for the first."
             })
-    int serve(
-            @Mixin BenchPairs pairing,
-            @Mixin Known model,
-            @Option(
-                            names = "--new-tokens",
-                            paramLabel = "N",
-                            defaultValue = "64",
-                            description = "Tokens of an answer (default: ${DEFAULT-VALUE}).")
-                    int newTokens)
-            throws IOException {
+    int serve(@Mixin BenchPairs pairing, @Mixin Known model, @Mixin NewTokens newTokens) throws IOException {
         TorchBaseline programs = pairing.programs();
         return pairing.measure(
                 programs,
-                new ServeBench(model.spec(), newTokens, model.threads, programs, pairing.pairs(), pairing::progress)
-                        ::run);
+                new ServeBench(
+                                model.spec(),
+                                newTokens.count,
+                                model.threads,
+                                programs,
+                                pairing.pairs(),
+                                pairing::progress)::run);
     }
 
     @Command(
             name = "sft",
-            description = "Learnt tokens per second of fine-tuning, one example a row and packed, beside transformers.",
+            description = "Measure SFT throughput in trained tokens per second, with and without sequence packing."
+                    + " Baseline: transformers.",
             mixinStandardHelpOptions = true,
             footer = {
                 "",
-                "With --model: tokens per second and peak memory of SFT of that model in fp32, beside transformers where"
-                        + " Python has it, and beside what steel plan predicts. --threads then defaults to all cores."
+                "With --model: measures the throughput and peak memory of fp32 SFT of that model, and"
+                        + " compares them with the estimate of steel plan and with transformers, if it is installed."
+                        + " --threads then defaults to all CPU cores."
             })
     int sft(
             @Mixin BenchPairs pairing,
@@ -366,7 +380,8 @@ public final class BenchCommand implements Runnable {
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
-                            description = "Timed steps of 32 examples, of 8 with --model (default: ${DEFAULT-VALUE}).")
+                            description =
+                                    "Number of timed steps. The batch size is 32, or 8 with --model (default: ${DEFAULT-VALUE}).")
                     int steps)
             throws IOException {
         Path steel = BenchPairs.home().resolve("steel");
@@ -395,8 +410,8 @@ public final class BenchCommand implements Runnable {
 
     @Command(
             name = "rollout",
-            description = "Answers of a group, written side by side, beside transformers and llama.cpp; and steps that"
-                    + " learn from them, beside what steel plan says.",
+            description = "Measure GRPO rollouts (baselines: transformers and llama.cpp) and GRPO training steps"
+                    + " (compared with the estimate of steel plan).",
             mixinStandardHelpOptions = true)
     int rollout(
             @Mixin BenchPairs pairing,
@@ -405,14 +420,9 @@ public final class BenchCommand implements Runnable {
                             names = "--completions",
                             paramLabel = "N",
                             defaultValue = "8",
-                            description = "Answers of a group (default: ${DEFAULT-VALUE}).")
+                            description = "Group size: completions per prompt (default: ${DEFAULT-VALUE}).")
                     int completions,
-            @Option(
-                            names = "--new-tokens",
-                            paramLabel = "N",
-                            defaultValue = "64",
-                            description = "Tokens of an answer (default: ${DEFAULT-VALUE}).")
-                    int newTokens)
+            @Mixin NewTokens newTokens)
             throws IOException {
         TorchBaseline programs = pairing.programs();
         Path steel = BenchPairs.home().resolve("steel");
@@ -423,7 +433,7 @@ public final class BenchCommand implements Runnable {
                         model.spec(),
                         model.threads,
                         completions,
-                        newTokens,
+                        newTokens.count,
                         programs,
                         pairing.pairs(),
                         pairing::progress)::run);

@@ -21,10 +21,13 @@ final class BenchDataCommands {
                 names = "--in",
                 paramLabel = "FILE",
                 description =
-                        "Documents, one {\"text\"} a line (default: prose, exercises and programs that are made).")
+                        "JSONL documents, one {\"text\"} per line (default: synthetic prose, exercises and code).")
         private Path in;
 
-        @Option(names = "--mb", paramLabel = "N", description = "Size of what is made (default: ${DEFAULT-VALUE}).")
+        @Option(
+                names = "--mb",
+                paramLabel = "N",
+                description = "Size of the synthetic input in MB (default: ${DEFAULT-VALUE}).")
         private int megabytes = 20;
 
         private BenchCorpus corpus(Path folder) throws IOException {
@@ -35,7 +38,8 @@ final class BenchDataCommands {
     /** {@code steel bench prepare}. */
     @Command(
             name = "prepare",
-            description = "Cleaning on one core and on two, beside Data-Juicer on one: its operators, and its command.",
+            description = "Measure preprocessing on one and two CPU cores. Baseline: Data-Juicer's operators and its"
+                    + " command, on one core.",
             mixinStandardHelpOptions = true)
     static final class Prepare implements Callable<Integer> {
         @Mixin
@@ -47,7 +51,7 @@ final class BenchDataCommands {
         @Option(
                 names = "--recipe",
                 paramLabel = "NAME|FILE",
-                description = "Operators; Data-Juicer must know them too (default: ${DEFAULT-VALUE}).")
+                description = "Operator recipe, which Data-Juicer must also support (default: ${DEFAULT-VALUE}).")
         private String recipe = "steel-text";
 
         @Override
@@ -74,14 +78,14 @@ final class BenchDataCommands {
                 paramLabel = "DIR",
                 required = true,
                 converter = HubArguments.Tokenizer.class,
-                description = "Folder or hub name of the tokenizer, with tokenizer.json.")
+                description = "Tokenizer folder with tokenizer.json, or Hugging Face Hub name.")
         private Path tokenizer;
     }
 
     /** {@code steel bench tokenize}. */
     @Command(
             name = "tokenize",
-            description = "Text to token ids on one core, beside Hugging Face tokenizers.",
+            description = "Measure tokenization on one CPU core. Baseline: Hugging Face tokenizers.",
             mixinStandardHelpOptions = true)
     static final class Tokenize implements Callable<Integer> {
         @Mixin
@@ -106,7 +110,8 @@ final class BenchDataCommands {
     /** {@code steel bench pack}. */
     @Command(
             name = "pack",
-            description = "Documents to token files on one core, beside a process of the original packer.",
+            description = "Measure packing documents into shards on one CPU core. Baseline: one process of Steel-LLM's"
+                    + " packer.",
             mixinStandardHelpOptions = true)
     static final class Pack implements Callable<Integer> {
         @Mixin

@@ -20,13 +20,13 @@ final class BenchPairs {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
-    @Option(names = "--baseline", description = "Run the baseline too, alternately.")
+    @Option(names = "--baseline", description = "Also run the baseline, alternating with Steelworks.")
     private boolean baseline;
 
     @Option(
             names = "--python",
             paramLabel = "PYTHON",
-            description = "Interpreter with what bench/requirements.txt names (default: ${DEFAULT-VALUE}).")
+            description = "Python interpreter with the packages of bench/requirements.txt (default: ${DEFAULT-VALUE}).")
     private String python = "python3";
 
     @Option(
@@ -38,7 +38,7 @@ final class BenchPairs {
     @Option(
             names = "--pairs",
             paramLabel = "N",
-            description = "Measure so often and take the median (default: 5; 1 for sft --model).")
+            description = "Number of repetitions. The median is reported (default: 5; 1 for sft --model).")
     private Integer pairs;
 
     @Option(names = "--json", description = "Print JSON.")
@@ -87,7 +87,7 @@ final class BenchPairs {
         if (baseline) {
             throw new CommandFailure(CommandFailure.USAGE, missing);
         }
-        progress("The baseline is left out, because " + missing);
+        progress("The baseline is skipped, because " + missing);
         return null;
     }
 
@@ -101,7 +101,7 @@ final class BenchPairs {
 
     int measure(TorchBaseline torch, Measurement measurement) throws IOException {
         if (pairs() < 1) {
-            throw new CommandFailure(CommandFailure.USAGE, "--pairs " + pairs + ": at least one is measured");
+            throw new CommandFailure(CommandFailure.USAGE, "--pairs " + pairs + ": give at least 1");
         }
         try (TemporaryFolder folder = TemporaryFolder.create()) {
             String version = torch == null ? null : torch.version(folder.path());

@@ -39,15 +39,15 @@ import picocli.CommandLine.Spec;
 /** {@code steel drill campaign}: faults at random in a lab, and the hash beside that of a run that nothing happened to. */
 @Command(
         name = "campaign",
-        description =
-                "Many faults at random in a lab of its own: a cluster trains, and ends with the bits of a run that"
-                        + " nothing happened to. Needs root.",
+        description = "Chaos test: inject random faults into a training run in a new lab, and check that the result"
+                + " is bit-identical to that of a run without faults. Needs root.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Workers are killed and stopped, machines killed, cut off and slowed down, that with the jobs too, and the number"
-                    + " of workers changes. With three machines or more, some losses come in bursts that take all worker"
-                    + " machines, 2 to 12 s apart. The same seed gives the same faults."
+            "Workers are killed and paused. Machines are killed, disconnected and slowed down, including"
+                    + " the one that runs the job scheduler. The number of workers changes. With three or more"
+                    + " machines, some losses come in bursts that take down all worker machines, 2 to 12 s apart."
+                    + " The same seed gives the same faults."
         })
 final class DrillCampaignCommand implements Callable<Integer> {
     private static final int PATIENCE_S = 180;
@@ -61,7 +61,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
             paramLabel = "TIME",
             converter = TimeSpan.Converter.class,
             defaultValue = "15s",
-            description = "Mean time between two faults (default: ${DEFAULT-VALUE}).")
+            description = "Mean time between faults (default: ${DEFAULT-VALUE}).")
     private TimeSpan between;
 
     @Option(
@@ -69,7 +69,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
             paramLabel = "TIME",
             converter = TimeSpan.Converter.class,
             defaultValue = "10m",
-            description = "How long (default: ${DEFAULT-VALUE}).")
+            description = "Duration of the campaign (default: ${DEFAULT-VALUE}).")
     private TimeSpan time;
 
     @Option(
@@ -77,29 +77,29 @@ final class DrillCampaignCommand implements Callable<Integer> {
             paramLabel = "TIME",
             converter = TimeSpan.Converter.class,
             defaultValue = "60s",
-            description =
-                    "How long the run trains before its calm steps are timed, and the faults begin (default: ${DEFAULT-VALUE}).")
+            description = "Training time before the fault-free steps are timed and the faults begin"
+                    + " (default: ${DEFAULT-VALUE}).")
     private TimeSpan warmUp;
 
     @Option(
             names = "--seed",
             paramLabel = "S",
             defaultValue = "1",
-            description = "Of the faults (default: ${DEFAULT-VALUE}).")
+            description = "Random seed for the faults (default: ${DEFAULT-VALUE}).")
     private long seed;
 
     @Option(
             names = "--machines",
             paramLabel = "N",
             defaultValue = "3",
-            description = "Machines, with a worker each (default: ${DEFAULT-VALUE}).")
+            description = "Number of machines, each with one worker (default: ${DEFAULT-VALUE}).")
     private int machines;
 
     @Option(
             names = "--dir",
             paramLabel = "D",
             defaultValue = "steel-drill",
-            description = "Folder of the lab and the report (default: ${DEFAULT-VALUE}).")
+            description = "Folder for the lab and the report (default: ${DEFAULT-VALUE}).")
     private Path dir;
 
     @Override
@@ -109,7 +109,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
         }
         if (Files.exists(dir)) {
             throw new CommandFailure(
-                    CommandFailure.FAILED, dir + " is there already: delete it, or name another folder with --dir");
+                    CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
         PrintWriter err = spec.commandLine().getErr();
         List<Fault> plan = FaultPlan.of(seed, between.seconds(), time.seconds(), machines);
@@ -152,7 +152,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
                 return !steps.steps().isEmpty()
                         && steps.steps().get(steps.steps().size() - 1).workers() == workers;
             });
-            err.println("Timing calm steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
+            err.println("Timing fault-free steps with 1 to " + workers + " workers, after a warm-up of " + warmUp);
             err.flush();
             campaign.watch(campaign.now() + warmUp.seconds());
             double warm = campaign.now();
@@ -221,7 +221,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
     private static String submit(ApiClient client, Path recipe) throws IOException, InterruptedException {
         ObjectNode body = JsonNodeFactory.instance.objectNode().put("recipe", recipe.toString());
         String[] job = new String[1];
-        await("the cluster takes a job", () -> {
+        await("the cluster accepts a job", () -> {
             job[0] = client.submit(body, "drill").path("id").asText();
             return true;
         });
@@ -261,7 +261,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
                 .redirectOutput(dir.resolve("calm.log").toFile())
                 .start();
         if (train.waitFor() != 0) {
-            throw new CommandFailure(CommandFailure.FAILED, "the run beside it failed: see " + dir.resolve("calm.log"));
+            throw new CommandFailure(CommandFailure.FAILED, "the reference run failed: see " + dir.resolve("calm.log"));
         }
         boolean sameLedger = Files.mismatch(run.resolve("ledger.jsonl"), calm.resolve("ledger.jsonl")) == -1;
         return new CampaignReport(

@@ -32,21 +32,21 @@ import picocli.CommandLine.Spec;
 /** {@code steel drill}: breaks something on purpose and says what was promised and what came of it. */
 @Command(
         name = "drill",
-        description = "Break one thing on purpose, and see what was promised beside what comes of it.",
+        description = "Inject one fault, and compare the promised recovery with the observed one.",
         mixinStandardHelpOptions = true,
         subcommands = DrillCampaignCommand.class,
         footer = {
             "",
-            "  steel drill kill node-1/w0          # a worker of this machine; steel status lists them",
-            "  steel drill hang gpu-2 --for 10s    # the node of this machine with all its workers",
-            "  steel drill cut machine-2           # a machine of steel lab, off the network",
+            "  steel drill kill node-1/w0          # kill a worker on this machine; steel status lists" + " them",
+            "  steel drill hang gpu-2 --for 10s    # pause this machine's node and its workers",
+            "  steel drill cut machine-2           # disconnect a machine of steel lab",
             "  steel drill slow machine-2 --rate 50Mbit",
-            "  steel drill fill runs/mine          # its checkpoints cannot be written for a while",
+            "  steel drill fill runs/mine          # make the run's checkpoint writes fail for a while",
             "  steel drill corrupt runs/mine/checkpoints/step-100",
-            "  steel drill campaign --for 10m      # many faults at random, in a lab of its own"
+            "  steel drill campaign --for 10m      # many random faults, in a new lab"
         })
 public final class DrillCommand implements Runnable {
-    private static final String HERE = "A worker such as node-1/w0, or a node; it must run on this machine.";
+    private static final String HERE = "A worker such as node-1/w0, or a node. It must run on this machine.";
 
     /** How long a fault lasts. */
     static final class Lasting {
@@ -55,13 +55,13 @@ public final class DrillCommand implements Runnable {
                 paramLabel = "TIME",
                 converter = TimeSpan.Converter.class,
                 defaultValue = "10s",
-                description = "How long, such as 10s or 2m (default: ${DEFAULT-VALUE}).")
+                description = "Duration, such as 10s or 2m (default: ${DEFAULT-VALUE}).")
         private TimeSpan time;
     }
 
     /** The link of a machine in a lab. */
     static final class Link {
-        @Parameters(paramLabel = "MACHINE", description = "Of a lab, such as machine-2.")
+        @Parameters(paramLabel = "MACHINE", description = "Lab machine, such as machine-2.")
         private String machine;
 
         @Option(
@@ -94,10 +94,7 @@ public final class DrillCommand implements Runnable {
         out.flush();
     }
 
-    @Command(
-            name = "kill",
-            description = "End a worker, or a node with its workers, at once.",
-            mixinStandardHelpOptions = true)
+    @Command(name = "kill", description = "Kill a worker, or a node with its workers.", mixinStandardHelpOptions = true)
     int kill(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
@@ -109,8 +106,9 @@ public final class DrillCommand implements Runnable {
         confirmed.require(
                 name,
                 target.isNode()
-                        ? "This ends " + name + " and its workers until you or its service start it again"
-                        : "This ends the process of " + name);
+                        ? "This kills " + name
+                                + " and its workers. The node stays down until you or its service start it again"
+                        : "This kills the process of " + name);
         DrillWatch watch = watch(client, target, target.isNode() ? FaultKind.KILL_MACHINE : FaultKind.KILL_WORKER);
         Signals.send("KILL", processes);
         return watch.follow();
@@ -118,7 +116,7 @@ public final class DrillCommand implements Runnable {
 
     @Command(
             name = "hang",
-            description = "Let a worker, or a node with its workers, stand still.",
+            description = "Pause a worker, or a node with its workers, to simulate a hang.",
             mixinStandardHelpOptions = true)
     int hang(
             @Mixin ClusterOptions cluster,
@@ -129,7 +127,7 @@ public final class DrillCommand implements Runnable {
         ApiClient client = cluster.client();
         DrillTarget target = DrillTarget.find(client.status(), name);
         List<ProcessHandle> processes = target.processes();
-        confirmed.require(name, "This stops " + name + " for " + lasting.time);
+        confirmed.require(name, "This pauses " + name + " for " + lasting.time);
         DrillWatch watch = watch(client, target, FaultKind.HANG_WORKER);
         Damage stopped = Damage.of(
                 () -> Signals.send("STOP", processes),
@@ -138,7 +136,7 @@ public final class DrillCommand implements Runnable {
         return watch.follow(stopped, lasting.time);
     }
 
-    @Command(name = "cut", description = "Take a machine of a lab off the network.", mixinStandardHelpOptions = true)
+    @Command(name = "cut", description = "Disconnect a lab machine from the network.", mixinStandardHelpOptions = true)
     int cut(@Mixin ClusterOptions cluster, @Mixin Confirmed confirmed, @Mixin Lasting lasting, @Mixin Link link)
             throws IOException, InterruptedException {
         ApiClient client = cluster.client();
@@ -149,7 +147,10 @@ public final class DrillCommand implements Runnable {
         return watch.follow(link.harm("cut " + machine, machine), lasting.time);
     }
 
-    @Command(name = "slow", description = "Give a machine of a lab a slow network.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "slow",
+            description = "Limit the network bandwidth of a lab machine.",
+            mixinStandardHelpOptions = true)
     int slow(
             @Mixin ClusterOptions cluster,
             @Mixin Confirmed confirmed,
@@ -174,17 +175,17 @@ public final class DrillCommand implements Runnable {
 
     @Command(
             name = "fill",
-            description = "Let the checkpoints of a run fail for a while, as on a full disk.",
+            description = "Make a run's checkpoint writes fail for a while, as on a full disk.",
             mixinStandardHelpOptions = true)
     int fill(
             @Mixin Confirmed confirmed,
-            @Parameters(paramLabel = "RUN", description = "Folder of the run.") Path run,
+            @Parameters(paramLabel = "RUN", description = "Run folder.") Path run,
             @Option(
                             names = "--for",
                             paramLabel = "TIME",
                             converter = TimeSpan.Converter.class,
                             defaultValue = "30s",
-                            description = "How long, such as 30s or 2m (default: ${DEFAULT-VALUE}).")
+                            description = "Duration, such as 30s or 2m (default: ${DEFAULT-VALUE}).")
                     TimeSpan time)
             throws IOException, InterruptedException {
         Path folder = run.resolve(CheckpointLocation.FOLDER);
@@ -202,8 +203,9 @@ public final class DrillCommand implements Runnable {
             TimeUnit.MILLISECONDS.sleep(time.millis());
         }
         long made = lines(run) - before;
-        say("promised: training goes on, the job says what it waits for, and the last good checkpoint stays");
-        say("observed: " + made + " steps meanwhile; steel checkpoint verify " + run + " looks at the checkpoints");
+        say("promised: training continues, the job reports what it is waiting for, and the last good"
+                + " checkpoint is kept");
+        say("observed: " + made + " steps meanwhile; steel checkpoint verify " + run + " checks the checkpoints");
         return made > 0 ? 0 : CommandFailure.FAILED;
     }
 
@@ -224,11 +226,11 @@ public final class DrillCommand implements Runnable {
 
     @Command(
             name = "corrupt",
-            description = "Flip one bit of a checkpoint, see whether it is found, and flip it back.",
+            description = "Flip one bit of a checkpoint, check that the damage is detected, and restore the bit.",
             mixinStandardHelpOptions = true)
     int corrupt(
             @Mixin Confirmed confirmed,
-            @Parameters(paramLabel = "CHECKPOINT", description = "Folder of one checkpoint.") Path checkpoint)
+            @Parameters(paramLabel = "CHECKPOINT", description = "Checkpoint folder.") Path checkpoint)
             throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.walk(checkpoint)) {
@@ -237,8 +239,7 @@ public final class DrillCommand implements Runnable {
                     .toList();
         }
         if (files.isEmpty()) {
-            throw new CommandFailure(
-                    CommandFailure.NOT_FOUND, checkpoint + " has no file of tensors: is it a checkpoint?");
+            throw new CommandFailure(CommandFailure.NOT_FOUND, checkpoint + " has no tensor file: is it a checkpoint?");
         }
         confirmed.require(checkpoint.toString(), "This flips a bit of " + checkpoint + " for a moment");
         Path file = files.get(files.size() / 2);
@@ -252,9 +253,9 @@ public final class DrillCommand implements Runnable {
                     .setExecutionExceptionHandler((failure, line, parsed) -> CommandFailure.FAILED)
                     .execute("verify", checkpoint.toString());
         }
-        say("promised: a damaged checkpoint is never loaded; the one before takes its place");
+        say("promised: a damaged checkpoint is never loaded; the previous one is used instead");
         say("observed: bit 0 of byte " + at + " of " + file.getFileName() + " was "
-                + (verified == 0 ? "NOT found" : "found") + "; it is as before again");
+                + (verified == 0 ? "NOT found" : "found") + "; the bit is restored");
         return verified == 0 ? CommandFailure.FAILED : 0;
     }
 

@@ -75,7 +75,7 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         if (found.isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
-                    name + " does not run on this machine: type the command on that of "
+                    name + " does not run on this machine: run the command on the machine of "
                             + workers.get(0).path("node").asText());
         }
         if (isNode()) {
@@ -93,7 +93,7 @@ record DrillTarget(String name, List<JsonNode> workers, boolean control) {
         return LabCluster.machine(name)
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
-                        name + " is no machine of a lab, such as machine-2. A drill leaves the network of a real"
-                                + " machine alone; steel drill hang NODE makes one fall silent"));
+                        name + " is not a lab machine, such as machine-2. A drill never changes the network of a real"
+                                + " machine; use steel drill hang NODE to make one unresponsive"));
     }
 }

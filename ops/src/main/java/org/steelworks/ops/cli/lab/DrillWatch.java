@@ -67,7 +67,7 @@ final class DrillWatch {
     /** Says the promise, and for each job when it went on; gives the exit code. */
     int follow() throws InterruptedException {
         if (waiting.isEmpty()) {
-            out.accept("observed: it worked for no job");
+            out.accept("observed: it was not working on a job");
             return 0;
         }
         out.accept(String.format(Locale.ROOT, "promised: %s, within %.0f s", kind.promise(), kind.promisedSeconds()));

@@ -27,17 +27,18 @@ import picocli.CommandLine.Spec;
 /** {@code steel lab}: a cluster of several machines on this one, to try, break and learn with. */
 @Command(
         name = "lab",
-        description = "A cluster of several machines on this one, to try, break and learn with. Needs root.",
+        description =
+                "Simulate a multi-machine cluster on this machine, to try out commands and faults. Needs" + " root.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "  steel lab up --machines 3       # in the foreground; Ctrl-C ends the machines",
+            "  steel lab up --machines 3       # in the foreground; Ctrl-C stops the machines",
             "  steel submit RECIPE --follow    # in a second terminal",
-            "  steel lab kill 3                # as a power cut does; start brings it back",
-            "  steel lab cut 2                 # off the network; heal connects it again",
+            "  steel lab kill 3                # like a power cut; steel lab start restarts it",
+            "  steel lab cut 2                 # disconnect it; steel lab heal reconnects it",
             "  steel lab slow 2 --rate 100Mbit",
             "",
-            "Machines are network namespaces joined by a bridge that leads nowhere else."
+            "The machines are network namespaces on an isolated bridge."
         })
 public final class LabCommand implements Runnable {
     private static final int STARTED_WITHIN_S = 120;
@@ -56,25 +57,25 @@ public final class LabCommand implements Runnable {
                             names = "--machines",
                             paramLabel = "N",
                             defaultValue = "3",
-                            description = "How many (default: ${DEFAULT-VALUE}).")
+                            description = "Number of machines (default: ${DEFAULT-VALUE}).")
                     int machines,
             @Option(
                             names = "--workers",
                             paramLabel = "N",
                             defaultValue = "1",
-                            description = "Worker processes of each (default: ${DEFAULT-VALUE}).")
+                            description = "Worker processes per machine (default: ${DEFAULT-VALUE}).")
                     int workers,
             @Option(
                             names = "--port",
                             paramLabel = "P",
                             defaultValue = "7600",
-                            description = "Port of API and dashboard on this machine (default: ${DEFAULT-VALUE}).")
+                            description = "Port of the API and dashboard on this machine (default: ${DEFAULT-VALUE}).")
                     int port,
             @Option(
                             names = "--dir",
                             paramLabel = "D",
                             defaultValue = LabControl.FOLDER,
-                            description = "Folder with the disks of all machines (default: ${DEFAULT-VALUE}).")
+                            description = "Folder for the disks of all machines (default: ${DEFAULT-VALUE}).")
                     Path dir)
             throws IOException, InterruptedException, ExecutionException {
         if (machines < 1 || machines > 250 || workers < 1 || workers > 64) {
@@ -82,7 +83,7 @@ public final class LabCommand implements Runnable {
         }
         if (Files.exists(dir)) {
             throw new CommandFailure(
-                    CommandFailure.FAILED, dir + " is there already: delete it, or name another folder with --dir");
+                    CommandFailure.FAILED, dir + " already exists: delete it, or name another folder with --dir");
         }
         CompletableFuture<Integer> end = EndSignals.first();
         PrintWriter out = spec.commandLine().getOut();
@@ -103,7 +104,7 @@ public final class LabCommand implements Runnable {
             if (!Invocation.of(spec).quiet()) {
                 PrintWriter err = spec.commandLine().getErr();
                 err.println((told == null ? "" : told + "\n") + machines
-                        + " machines start; steel status shows them. Ctrl-C ends them and leaves " + dir + ".");
+                        + " machines are starting; steel status shows them. Ctrl-C stops them and keeps " + dir + ".");
                 err.flush();
             }
             return end.get();
@@ -134,10 +135,10 @@ public final class LabCommand implements Runnable {
         }
     }
 
-    @Command(name = "kill", description = "End a machine as a power cut does.", mixinStandardHelpOptions = true)
+    @Command(name = "kill", description = "Kill a machine, like a power cut.", mixinStandardHelpOptions = true)
     int kill(
             @Parameters(paramLabel = "MACHINE") int machine,
-            @Option(names = "--wipe", description = "And lose its disk.") boolean wipe,
+            @Option(names = "--wipe", description = "Also erase its disk.") boolean wipe,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         int exitCode = ask(dir, "kill " + machine);
@@ -152,21 +153,20 @@ public final class LabCommand implements Runnable {
         return ask(dir, "start " + machine);
     }
 
-    @Command(name = "cut", description = "Take a machine off the network.", mixinStandardHelpOptions = true)
+    @Command(name = "cut", description = "Disconnect a machine from the network.", mixinStandardHelpOptions = true)
     int cut(
             @Parameters(paramLabel = "MACHINE") int machine,
             @Option(
                             names = "--data",
                             description =
-                                    "Only its data plane, as a firewall does that lets nothing but the control link"
-                                            + " through.")
+                                    "Block only the data plane, like a firewall that allows only the control connection.")
                     boolean data,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
             throws IOException {
         return ask(dir, (data ? "cut-data " : "cut ") + machine);
     }
 
-    @Command(name = "slow", description = "Give a machine a slow network.", mixinStandardHelpOptions = true)
+    @Command(name = "slow", description = "Limit a machine's network bandwidth.", mixinStandardHelpOptions = true)
     int slow(
             @Parameters(paramLabel = "MACHINE") int machine,
             @Mixin RateOption limit,
@@ -175,7 +175,7 @@ public final class LabCommand implements Runnable {
         return ask(dir, "slow " + machine + " " + limit.rate());
     }
 
-    @Command(name = "heal", description = "Connect a machine again, at full speed.", mixinStandardHelpOptions = true)
+    @Command(name = "heal", description = "Reconnect a machine at full speed.", mixinStandardHelpOptions = true)
     int heal(
             @Parameters(paramLabel = "MACHINE") int machine,
             @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
@@ -183,7 +183,7 @@ public final class LabCommand implements Runnable {
         return ask(dir, "heal " + machine);
     }
 
-    @Command(name = "add", description = "Add one more machine.", mixinStandardHelpOptions = true)
+    @Command(name = "add", description = "Add a machine.", mixinStandardHelpOptions = true)
     int add(@Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir) throws IOException {
         return ask(dir, "add 0");
     }

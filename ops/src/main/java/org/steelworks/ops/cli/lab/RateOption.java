@@ -10,7 +10,7 @@ final class RateOption {
             names = "--rate",
             paramLabel = "R",
             defaultValue = "100Mbit",
-            description = "What it sends and receives at most, each (default: ${DEFAULT-VALUE}).")
+            description = "Bandwidth limit in each direction (default: ${DEFAULT-VALUE}).")
     private String rate;
 
     LinkRate rate() {

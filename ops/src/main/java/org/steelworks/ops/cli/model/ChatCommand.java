@@ -23,18 +23,19 @@ import picocli.CommandLine.Spec;
 /** {@code steel chat}: a conversation with a model. */
 @Command(
         name = "chat",
-        description = "Talk to a model.",
+        description = "Chat with a model in the terminal.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "A line is a message; one that ends with a backslash goes on with the next. Ctrl-C ends an answer, Ctrl-D the"
-                    + " chat. /help lists what else there is. In a pipe each line gets its answer."
+            "Each line is one message. End a line with a backslash to continue it on the next line."
+                    + " Ctrl-C stops an answer, and Ctrl-D exits. /help lists the chat commands. With piped input,"
+                    + " each line gets one answer."
         })
 public final class ChatCommand implements Callable<Integer> {
     private static final String HELP =
             """
-            /system TEXT   begin anew with this system message; without TEXT with the model's own
-            /reset         begin anew
+            /system TEXT   start a new conversation with this system prompt (default: the model's own)
+            /reset         start a new conversation
             /save FILE     append the conversation to FILE as a line of JSON
             /exit          end the chat
             """;
@@ -51,16 +52,16 @@ public final class ChatCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: the model's own tokenizer).")
     private Path tokenizer;
 
-    @Option(names = "--system", paramLabel = "TEXT", description = "System message.")
+    @Option(names = "--system", paramLabel = "TEXT", description = "System prompt.")
     private String system;
 
     @Option(
             names = "--max-new-tokens",
             paramLabel = "N",
-            description = "Answer with at most N tokens (default: ${DEFAULT-VALUE}).")
+            description = "Maximum number of tokens per answer (default: ${DEFAULT-VALUE}).")
     private int maxNewTokens = 512;
 
     @Mixin
@@ -81,7 +82,7 @@ public final class ChatCommand implements Callable<Integer> {
             TextGenerator.Settings settings =
                     new TextGenerator.Settings(maxNewTokens, sampling.of(model), generator.chatStops());
             if (input.watched()) {
-                err().println("/help lists commands, Ctrl-C ends an answer, Ctrl-D the chat");
+                err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
             for (String line = input.next(); line != null && !line.strip().equals("/exit"); line = input.next()) {
                 if (line.startsWith("/")) {
@@ -92,7 +93,7 @@ public final class ChatCommand implements Callable<Integer> {
                         answer(loaded, generator, settings, conversation);
                     } catch (RefusedConversation e) {
                         conversation.takeBack();
-                        err().println("the model's chat template refuses this: " + e.getMessage());
+                        err().println("the model's chat template rejects this message: " + e.getMessage());
                     }
                 }
             }
@@ -138,14 +139,15 @@ public final class ChatCommand implements Callable<Integer> {
         int most = longest - Math.min(maxNewTokens, longest / ROOM);
         int forgotten = conversation.fit(messages -> generator.prompt(messages).length, most);
         if (forgotten > 0) {
-            err().println("(the model reads " + longest + " tokens: the oldest " + forgotten
-                    + " messages are forgotten)");
+            err().println("(the model's context length is " + longest + " tokens: the oldest " + forgotten
+                    + " messages are dropped)");
         }
         int length = generator.prompt(conversation.messages()).length;
         if (length >= longest) {
             conversation.takeBack();
-            err().println("this message has " + length + " tokens with what surrounds it, the model reads " + longest
-                    + ": say it shorter");
+            err().println("this message has " + length
+                    + " tokens with the chat template, but the model's context length is " + longest
+                    + ": shorten the message");
             return;
         }
         PrintWriter out = spec.commandLine().getOut();
@@ -164,7 +166,7 @@ public final class ChatCommand implements Callable<Integer> {
                     interrupted::get);
             note = note(written.end(), longest);
         } catch (ComputeCancelled e) {
-            note = "(ended by you)";
+            note = "(interrupted)";
         }
         out.println();
         out.flush();
@@ -177,7 +179,8 @@ public final class ChatCommand implements Callable<Integer> {
     private String note(Completion.End end, int longest) {
         return switch (end) {
             case LENGTH -> "(cut off after " + maxNewTokens + " tokens: --max-new-tokens allows more)";
-            case MAX_POSITIONS -> "(cut off: the model's " + longest + " tokens are full; /reset begins anew)";
+            case MAX_POSITIONS ->
+                "(cut off: the model's context of " + longest + " tokens is full; /reset starts a new conversation)";
             case STOP_TOKEN, LISTENER -> "";
         };
     }

@@ -12,10 +12,13 @@ final class DeviceOptions {
     @Option(
             names = "--device",
             paramLabel = "DEVICE",
-            description = "What computes: cpu, or cuda for the first NVIDIA device (default: ${DEFAULT-VALUE}).")
+            description = "Device: cpu, or cuda for the first NVIDIA GPU (default: ${DEFAULT-VALUE}).")
     private String device = TrainSpec.Device.CPU.key();
 
-    @Option(names = "--threads", paramLabel = "T", description = "Threads of the kernels (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--threads",
+            paramLabel = "T",
+            description = "Number of compute threads (default: ${DEFAULT-VALUE}).")
     private int threads = 1;
 
     ModelDevice chosen() {
@@ -23,7 +26,7 @@ final class DeviceOptions {
                 .filter(known -> known.key().equals(device))
                 .findFirst()
                 .map(known -> new ModelDevice(Placement.of(known), threads))
-                .orElseThrow(() ->
-                        new CommandFailure(CommandFailure.USAGE, "--device " + device + ": there are cpu and cuda"));
+                .orElseThrow(
+                        () -> new CommandFailure(CommandFailure.USAGE, "--device " + device + ": give cpu or cuda"));
     }
 }

@@ -31,15 +31,17 @@ import picocli.CommandLine.Spec;
 /** {@code steel eval}: scores a model. */
 @Command(
         name = "eval",
-        description =
-                "Score a model; a stopped evaluation goes on where it was. Needs --model, --tasks, --data and --out.",
+        description = "Evaluate a model on benchmarks, or measure its perplexity. An interrupted evaluation"
+                + " resumes. Needs --model, --tasks, --data and --out.",
         mixinStandardHelpOptions = true,
         subcommands = EvalCompareCommand.class,
         footer = {
             "",
-            "Each task reads DIR/TASK, or else DIR, as its data are published: cmmlu test/SUBJECT.csv and dev/SUBJECT.csv,"
-                    + " ceval val/SUBJECT_val.csv, mmlu test/SUBJECT_test.csv, gsm8k test.jsonl, humaneval HumanEval.jsonl; ppl a folder that steel pack"
-                    + " wrote. Results go to D/MODEL/results_TIME.json and samples_TASK_TIME.jsonl."
+            "Each task reads DIR/TASK, or otherwise DIR, in the dataset's published layout. cmmlu:"
+                    + " test/SUBJECT.csv and dev/SUBJECT.csv. ceval: val/SUBJECT_val.csv. mmlu:"
+                    + " test/SUBJECT_test.csv. gsm8k: test.jsonl. humaneval: HumanEval.jsonl. ppl: a folder written"
+                    + " by steel pack. Results are written to D/MODEL/results_TIME.json and"
+                    + " samples_TASK_TIME.jsonl."
         })
 public final class EvalCommand implements Callable<Integer> {
     private static final String NEWEST = "newest";
@@ -54,72 +56,79 @@ public final class EvalCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: the model's own tokenizer).")
     private Path tokenizer;
 
     @Option(
             names = "--tasks",
             split = ",",
             paramLabel = "TASK",
-            description = "What to evaluate: cmmlu, ceval, mmlu, gsm8k, humaneval, ppl.")
+            description = "Tasks: cmmlu, ceval, mmlu, gsm8k, humaneval, ppl (perplexity).")
     private List<String> tasks;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "Folder of the tasks' data.")
+    @Option(names = "--data", paramLabel = "DIR", description = "Folder with the tasks' datasets.")
     private Path data;
 
     @Option(names = "--out", paramLabel = "D", description = "Folder for the results.")
     private Path out;
 
-    @Option(names = "--limit", paramLabel = "N", description = "Only the first N samples of each task or subject.")
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            description = "Evaluate only the first N samples of each task or subject.")
     private Long limit;
 
     @Option(
             names = "--few-shot",
             paramLabel = "K",
-            description = "Worked examples in a prompt (default: ${DEFAULT-VALUE}).")
+            description = "Number of few-shot examples in each prompt (default: ${DEFAULT-VALUE}).")
     private int fewShot;
 
-    @Option(names = "--chat", description = "Ask cmmlu in a chat too, instead of comparing the letters' probabilities.")
+    @Option(
+            names = "--chat",
+            description = "Score cmmlu, like ceval, by generating a chat answer instead of comparing the"
+                    + " log-likelihoods of the letters.")
     private boolean chat;
 
-    @Option(names = "--letters", description = "Ask ceval by the letters' probabilities too, instead of in a chat.")
+    @Option(
+            names = "--letters",
+            description = "Score ceval, like cmmlu, by the log-likelihoods of the letters instead of generating a chat"
+                    + " answer.")
     private boolean letters;
 
     @Option(
             names = "--style",
             paramLabel = "STYLE",
-            description = "Whose questions: original (Steel-LLM's evaluation) or lm-eval, for cmmlu, ceval and mmlu"
+            description = "Prompt style for cmmlu, ceval and mmlu: original (Steel-LLM's) or lm-eval"
                     + " (default: ${DEFAULT-VALUE}).")
     private String style = Style.ORIGINAL.key();
 
     @Option(
             names = "--split",
             paramLabel = "NAME",
-            description = "Part of the exams' data to ask (default: val of ceval, test of the others). The answers of"
-                    + " ceval's test are secret: a file to hand in is written.")
+            description = "Dataset split (default: val for ceval, otherwise test). The answers of ceval's test split"
+                    + " are not public, so a submission file is written for it.")
     private String split = "";
 
-    @Option(names = "--reasoned", description = "Ask ceval for the reasons first.")
+    @Option(names = "--reasoned", description = "Use chain-of-thought prompts for ceval.")
     private boolean reasoned;
 
-    @Option(names = "--partial", description = "Score exams of which subjects are missing.")
+    @Option(names = "--partial", description = "Score a benchmark even if some of its subjects are missing.")
     private boolean partial;
 
     @Option(
             names = "--prompt-mappers",
             split = ",",
             paramLabel = "OPERATOR",
-            description =
-                    "Cleaning operators that rewrite prompts, as they rewrote the training text (default: those that"
-                            + " the data's prompts.json names; none for none).")
+            description = "Preprocessing operators to apply to prompts, so that they match the training text, or none"
+                    + " (default: those named in the dataset's prompts.json).")
     private List<String> promptMappers;
 
     @Option(
             names = "--checkpoints",
             paramLabel = "WHICH",
-            description =
-                    "Of a run: newest, or all, which scores each one that has no score yet, and waits for the next"
-                            + " while the run trains (default: ${DEFAULT-VALUE}).")
+            description = "For a run folder: newest or all. all scores every checkpoint that has no score yet, and"
+                    + " waits for new ones while the run trains (default: ${DEFAULT-VALUE}).")
     private String checkpoints = NEWEST;
 
     @Mixin
@@ -153,7 +162,7 @@ public final class EvalCommand implements Callable<Integer> {
                         .follow();
             default ->
                 throw new CommandFailure(
-                        CommandFailure.USAGE, "--checkpoints is '" + checkpoints + "': there are newest and all");
+                        CommandFailure.USAGE, "--checkpoints is '" + checkpoints + "': give newest or all");
         }
         return 0;
     }
@@ -169,7 +178,7 @@ public final class EvalCommand implements Callable<Integer> {
         report.notes().forEach(err::println);
         RunScores.add(wanted, report, Clock.systemUTC()).ifPresent(err::println);
         if (report.resumed() > 0) {
-            err.println(report.resumed() + " samples were done before and are taken over");
+            err.println(report.resumed() + " samples were already done and are reused");
         }
         PrintWriter out = spec.commandLine().getOut();
         if (!heading.isEmpty() && !json) {
@@ -192,11 +201,11 @@ public final class EvalCommand implements Callable<Integer> {
 
     @Command(
             name = "rescore",
-            description =
-                    "Score the answers of an earlier evaluation again, without a model; new results go beside the old.",
+            description = "Score the saved answers of an earlier evaluation again, without a model. The new results are"
+                    + " written next to the old ones.",
             mixinStandardHelpOptions = true)
     int rescore(
-            @Parameters(paramLabel = "DIR", description = "Folder of results, the --out of an evaluation.") Path dir,
+            @Parameters(paramLabel = "DIR", description = "Results folder: the --out of an evaluation.") Path dir,
             @Option(names = "--json", description = "Print scores as JSON.") boolean asJson)
             throws IOException {
         ScoreReport report = RescoreRun.run(dir);

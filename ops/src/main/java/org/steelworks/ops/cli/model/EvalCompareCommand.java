@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The counts are of the questions that both were asked. p is how often two models that are equally good differ at"
-                    + " least as much: the sign test on the questions that only one of them has right."
+            "Only questions that are in both evaluations are counted. p is the p-value of a sign test on"
+                    + " the questions that exactly one of the two models answered correctly."
         })
 final class EvalCompareCommand implements Callable<Integer> {
     private static final String ROW = "%-40s %7s %7s %9s %6s %6s %6s %7s %7s  %s";
@@ -44,13 +44,16 @@ final class EvalCompareCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "FIRST",
-            description = "Folder of results, the --out of an evaluation, or one results_TIME.json.")
+            description = "First evaluation: its --out folder, or one results_TIME.json.")
     private Path first;
 
-    @Parameters(index = "1", paramLabel = "SECOND", description = "The same of the other one.")
+    @Parameters(index = "1", paramLabel = "SECOND", description = "Second evaluation, in the same form.")
     private Path second;
 
-    @Option(names = "--html", paramLabel = "FILE", description = "Write a page with the questions and both answers.")
+    @Option(
+            names = "--html",
+            paramLabel = "FILE",
+            description = "Write an HTML page with the questions and both answers.")
     private Path html;
 
     @Option(names = "--json", description = "Print the comparison as JSON.")
@@ -116,7 +119,7 @@ final class EvalCompareCommand implements Callable<Integer> {
                     counted ? String.format(Locale.ROOT, "%.4f", tally.chance()) : "-",
                     asked(task)));
         }
-        comparison.differences().forEach(difference -> out.println("unlike: " + difference.text()));
+        comparison.differences().forEach(difference -> out.println("differs: " + difference.text()));
         comparison.remarks().forEach(out::println);
         for (ComparedTask task : comparison.tasks()) {
             task.remarks().forEach(remark -> out.println(task.name() + ": " + remark));
@@ -134,7 +137,7 @@ final class EvalCompareCommand implements Callable<Integer> {
         List<String> unlike = new ArrayList<>(
                 task.differences().stream().map(Difference::text).toList());
         if (task.otherPrompts() > 0) {
-            unlike.add(task.otherPrompts() + " other prompts");
+            unlike.add(task.otherPrompts() + " different prompts");
         }
         return "in another way: " + String.join(", ", unlike);
     }

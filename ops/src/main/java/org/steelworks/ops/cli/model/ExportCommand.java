@@ -26,7 +26,10 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel export}: a checkpoint as a Hugging Face folder. */
-@Command(name = "export", description = "Write a checkpoint as a Hugging Face folder.", mixinStandardHelpOptions = true)
+@Command(
+        name = "export",
+        description = "Export a checkpoint as a Hugging Face model folder (safetensors).",
+        mixinStandardHelpOptions = true)
 public final class ExportCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -35,30 +38,37 @@ public final class ExportCommand implements Callable<Integer> {
             index = "0",
             paramLabel = "CHECKPOINT",
             converter = HubArguments.Model.class,
-            description = "A checkpoint, a hub name, or a run's folder, of which the newest sound checkpoint is taken.")
+            description = "Checkpoint, Hugging Face Hub name or run folder. For a run, the newest valid checkpoint is"
+                    + " used.")
     private Path checkpoint;
 
     @Option(names = "--out", required = true, paramLabel = "D", description = "Folder to create.")
     private Path out;
 
-    @Option(names = "--dtype", paramLabel = "TYPE", description = "float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--dtype",
+            paramLabel = "TYPE",
+            description = "Data type of the weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
 
     @Option(
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the run's).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: the run's tokenizer).")
     private Path tokenizer;
 
     @Option(
             names = "--scores",
             paramLabel = "DIR",
-            description = "Where steel eval wrote results of these weights, for the card; may be repeated"
-                    + " (default: looked for beside the run and in the present folder).")
+            description = "Results of steel eval for these weights, to list in the model card; may be repeated"
+                    + " (default: searched for next to the run and in the current folder).")
     private List<Path> scores = new ArrayList<>();
 
-    @Option(names = "--name", paramLabel = "TEXT", description = "Name on the model's card (default: D's name).")
+    @Option(
+            names = "--name",
+            paramLabel = "TEXT",
+            description = "Model name in the model card (default: the name of D).")
     private String name;
 
     @Override

@@ -33,14 +33,15 @@ import picocli.CommandLine.Spec;
 /** {@code steel generate}: continues a text or token ids. */
 @Command(
         name = "generate",
-        description = "Write text with a model.",
+        description = "Generate text with a model (inference).",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "With --prompt the text goes to standard output while it is written; with --ids one JSON object per prompt,"
-                    + " whose ids are the new tokens. --prompt - reads the prompt from standard input.",
-            "--chat writes the prompt in the format of the model's own chat template; special tokens that the prompt"
-                    + " spells are text there, and tokens without --chat."
+            "With --prompt, the text is streamed to standard output. With --ids, the output is one JSON"
+                    + " object per prompt, whose ids are the new tokens. --prompt - reads the prompt from standard"
+                    + " input.",
+            "--chat formats the prompt with the model's chat template. Special tokens in the prompt are"
+                    + " treated as plain text with --chat, and as special tokens without it."
         })
 public final class GenerateCommand implements Callable<Integer> {
     @Spec
@@ -58,7 +59,7 @@ public final class GenerateCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: the model's own tokenizer).")
     private Path tokenizer;
 
     @ArgGroup(multiplicity = "1")
@@ -71,26 +72,26 @@ public final class GenerateCommand implements Callable<Integer> {
         @Option(
                 names = "--ids",
                 paramLabel = "F",
-                description = "Token ids to continue: JSON, or safetensors with input_ids.")
+                description = "Token IDs to continue: a JSON file, or a safetensors file with input_ids.")
         private Path ids;
     }
 
-    @Option(names = "--chat", description = "The prompt is a user's message; write the assistant's answer.")
+    @Option(names = "--chat", description = "Treat the prompt as a user message and generate the assistant's answer.")
     private boolean chat;
 
-    @Option(names = "--system", paramLabel = "TEXT", description = "System message of --chat.")
+    @Option(names = "--system", paramLabel = "TEXT", description = "System prompt for --chat.")
     private String system;
 
     @Option(
             names = "--max-new-tokens",
             paramLabel = "N",
-            description = "Write at most N tokens (default: ${DEFAULT-VALUE}).")
+            description = "Maximum number of tokens to generate (default: ${DEFAULT-VALUE}).")
     private int maxNewTokens = 512;
 
-    @Option(names = "--ignore-eos", description = "Go on behind the tokens that end an answer.")
+    @Option(names = "--ignore-eos", description = "Do not stop at end-of-sequence (EOS) tokens.")
     private boolean ignoreEos;
 
-    @Option(names = "--stop-id", paramLabel = "ID", description = "End behind this token too; may be repeated.")
+    @Option(names = "--stop-id", paramLabel = "ID", description = "Also stop after this token; may be repeated.")
     private List<Integer> stopIds = new ArrayList<>();
 
     @Mixin
@@ -99,14 +100,14 @@ public final class GenerateCommand implements Callable<Integer> {
     @Mixin
     private DeviceOptions device;
 
-    @Option(names = "--json", description = "Print JSON with ids and text.")
+    @Option(names = "--json", description = "Print JSON with the token IDs and the text.")
     private boolean json;
 
     @Override
     public Integer call() throws IOException {
         if (prompt.ids != null && (chat || system != null)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--chat and --system need --prompt; --ids are taken as they are");
+                    CommandFailure.USAGE, "--chat and --system need --prompt; --ids are used unchanged");
         }
         Sampling chosen = sampling.of(model);
         List<int[]> prompts = prompt.ids == null ? List.of() : PromptIds.read(prompt.ids);
@@ -152,7 +153,7 @@ public final class GenerateCommand implements Callable<Integer> {
         if (written.end() == Completion.End.MAX_POSITIONS) {
             spec.commandLine()
                     .getErr()
-                    .println("the model's longest sequence is reached (" + architecture.maxPositionsKey() + ")");
+                    .println("the model's context length is reached (" + architecture.maxPositionsKey() + ")");
         }
     }
 

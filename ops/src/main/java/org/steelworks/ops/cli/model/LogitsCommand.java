@@ -32,19 +32,20 @@ import picocli.CommandLine.Spec;
 /** {@code steel logits}: a model's numbers for given tokens. */
 @Command(
         name = "logits",
-        description = "Write a model's logits, loss and gradients for given tokens.",
+        description =
+                "Compute a model's logits, loss and gradients for given token IDs (forward and backward" + " pass).",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "Reads the tensors input_ids [B,S] and, optionally, targets [B,S] (the target of each position, already"
-                    + " shifted) from a safetensors file; writes logits, with targets also loss, and with --grads a"
-                    + " tensor grad.NAME for every parameter.",
+            "Reads input_ids [B,S] and, optionally, targets [B,S] (already shifted) from a safetensors"
+                    + " file. Writes logits. With targets it also writes loss, and with --grads a tensor grad.NAME"
+                    + " for every parameter.",
             "",
-            "With --objective: reads input_ids, attention_mask (1 for tokens, 0 for padding behind them) and labels"
-                    + " [B,S] (-100: not learnt), each label at its own token's place. For dpo the first half of the rows"
-                    + " is chosen, the second rejected. For grpo, instead of labels: prompt_length, response_mask [B,R],"
-                    + " advantages and, optionally, old_logp. Writes loss, logps [B] (a sum for each row) and, with"
-                    + " --grads, the gradients."
+            "With --objective: reads input_ids, attention_mask (1 for tokens, 0 for right padding) and"
+                    + " labels [B,S] (not shifted; -100 is ignored in the loss). For dpo, the first half of the"
+                    + " rows is chosen and the second half rejected. For grpo, it reads prompt_length,"
+                    + " response_mask [B,R], advantages and, optionally, old_logp instead of labels. Writes loss,"
+                    + " logps [B] (one sum per row) and, with --grads, the gradients."
         })
 public final class LogitsCommand implements Callable<Integer> {
     private static final String IDS = "input_ids";
@@ -61,19 +62,19 @@ public final class LogitsCommand implements Callable<Integer> {
             description = HubArguments.MODEL)
     private Path model;
 
-    @Option(names = "--in", required = true, paramLabel = "F", description = "Safetensors file with the tokens.")
+    @Option(names = "--in", required = true, paramLabel = "F", description = "Safetensors file with the input tensors.")
     private Path in;
 
     @Option(names = "--out", required = true, paramLabel = "F", description = "Safetensors file to write.")
     private Path out;
 
-    @Option(names = "--grads", description = "Write gradients too; needs targets.")
+    @Option(names = "--grads", description = "Also write gradients. Needs targets.")
     private boolean grads;
 
     @Option(
             names = "--ignore-index",
             paramLabel = "ID",
-            description = "Target that does not count (default: ${DEFAULT-VALUE}).")
+            description = "Target value that the loss ignores (default: ${DEFAULT-VALUE}).")
     private int ignoreIndex = -100;
 
     @Option(names = "--dtype", paramLabel = "TYPE", description = "Precision: float32 (default: ${DEFAULT-VALUE}).")
@@ -89,7 +90,7 @@ public final class LogitsCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (!dtype.equals("float32")) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--dtype " + dtype + ": there are kernels for float32 alone; leave it out");
+                    CommandFailure.USAGE, "--dtype " + dtype + ": only float32 is supported; omit the option");
         }
         ModelDevice on = device.chosen();
         if (objective.given()) {

@@ -37,27 +37,26 @@ final class ObjectiveOptions {
     @Option(
             names = "--objective",
             paramLabel = "KIND",
-            description = "Compute the update of a run of that kind instead: sft, dpo or grpo.")
+            description = "Compute the loss of a fine-tuning objective instead: sft, dpo or grpo.")
     private String kind;
 
     @Option(
             names = "--reference",
             paramLabel = "D",
             converter = HubArguments.Model.class,
-            description = "Model that dpo and grpo compare with (default: the model itself).")
+            description = "Reference model for dpo and grpo (default: the model itself).")
     private Path reference;
 
     @Option(
             names = "--set",
             paramLabel = "a.b=c",
-            description = "Set a key of the objective as a recipe does, such as grpo.clip=0.1; may be repeated.")
+            description = "Set a recipe key of the objective, such as grpo.clip=0.1; may be repeated.")
     private List<String> sets = new ArrayList<>();
 
     /** Whether an objective is asked for; refuses options that mean nothing without one. */
     boolean given() {
         if (kind == null && (reference != null || !sets.isEmpty())) {
-            throw usage(
-                    "--reference and --set belong to --objective, which is missing: add --objective sft, dpo or grpo");
+            throw usage("--reference and --set require --objective: add --objective sft, dpo or grpo");
         }
         return kind != null;
     }
@@ -69,14 +68,14 @@ final class ObjectiveOptions {
     private ObjectiveSpec objective() {
         RunKind asked = RunKind.of(kind);
         if (!asked.tunes()) {
-            throw usage("--objective " + kind + ": there are sft, dpo and grpo");
+            throw usage("--objective " + kind + ": give sft, dpo or grpo");
         }
         for (String option : sets) {
             if (!option.startsWith(kind + ".")) {
                 throw usage("--set " + option + ": "
                         + (asked == RunKind.SFT
-                                ? "sft has no settings; leave it out"
-                                : "only keys of " + kind + " count here, such as " + kind + "."
+                                ? "sft has no settings; omit the option"
+                                : "only keys of " + kind + " apply here, such as " + kind + "."
                                         + (asked == RunKind.DPO ? "beta" : "clip")));
             }
         }

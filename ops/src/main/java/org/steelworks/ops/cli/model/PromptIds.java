@@ -69,7 +69,7 @@ final class PromptIds {
         }
         for (long id : values) {
             if (id != (int) id) {
-                throw new IOException(file + ": input_ids holds " + id + ", which is no token id of any model");
+                throw new IOException(file + ": input_ids holds " + id + ", which is not a valid token id");
             }
         }
         List<int[]> prompts = new ArrayList<>();
@@ -115,7 +115,7 @@ final class PromptIds {
 
     private int[] ids(JsonNode list, String where) throws IOException {
         if (!list.isArray() || list.isEmpty()) {
-            throw wrong(where, "a prompt is no list of ids, or an empty one");
+            throw wrong(where, "a prompt is empty or is not a list of ids");
         }
         int[] ids = new int[list.size()];
         for (int i = 0; i < ids.length; i++) {
@@ -128,7 +128,7 @@ final class PromptIds {
     }
 
     private IOException wrong(String where, String what) {
-        return new IOException(where + ": " + what + "; give token ids as JSON, such as [1, 2, 3], one prompt a line"
+        return new IOException(where + ": " + what + "; give token ids as JSON, such as [1, 2, 3], one prompt per line"
                 + (where.equals(file.toString()) ? "" : " of " + file.getFileName()));
     }
 }

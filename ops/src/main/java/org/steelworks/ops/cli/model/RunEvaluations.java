@@ -39,7 +39,8 @@ final class RunEvaluations {
         while (true) {
             NextCheckpoint next = series.next();
             if (next instanceof NextCheckpoint.End end) {
-                err.println("all checkpoints of " + wanted.model() + " are scored, and it has ended: " + end.why());
+                err.println(
+                        "all checkpoints of " + wanted.model() + " are scored, and the run has ended: " + end.why());
                 return;
             }
             if (next instanceof NextCheckpoint.Take take) {
@@ -48,8 +49,8 @@ final class RunEvaluations {
                 continue;
             }
             if (!waits) {
-                err.println("waits for the next checkpoint of " + wanted.model()
-                        + ", which has not ended (Ctrl-C ends this; the same command goes on)");
+                err.println("waiting for the next checkpoint of " + wanted.model()
+                        + ", which has not ended (Ctrl-C stops waiting; the same command resumes)");
             }
             waits = true;
             LockSupport.parkNanos(LOOK_EVERY_NS);
@@ -57,7 +58,7 @@ final class RunEvaluations {
     }
 
     private void evaluate(CheckpointSeries series, long step) throws IOException {
-        err.println("scores step " + step);
+        err.println("scoring step " + step);
         try {
             one.evaluate(series.of(step), step);
         } catch (NoSuchFileException | FormatException e) {

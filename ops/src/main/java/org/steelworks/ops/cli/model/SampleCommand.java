@@ -32,12 +32,13 @@ import picocli.CommandLine.Spec;
 /** {@code steel sample}: several answers to each prompt, of which the right ones become data to learn from. */
 @Command(
         name = "sample",
-        description = "Have a model answer prompts and keep the right answers as data for fine-tuning.",
+        description =
+                "Rejection sampling: generate answers to prompts, and keep the correct ones as fine-tuning" + " data.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The folder gets answers.jsonl with all answers and right.jsonl with the right ones as conversations, for a recipe of"
-                    + " kind sft. The same command goes on where it was stopped."
+            "Writes all answers to answers.jsonl, and the correct ones to right.jsonl as conversations"
+                    + " for an sft recipe. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -59,35 +60,40 @@ public final class SampleCommand implements Callable<Integer> {
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the one with the model).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: the model's own tokenizer).")
     private Path tokenizer;
 
-    @Option(names = "--prompts", required = true, paramLabel = "F", description = "JSON lines with prompt and answer.")
+    @Option(
+            names = "--prompts",
+            required = true,
+            paramLabel = "F",
+            description = "JSONL file with the fields prompt and answer.")
     private Path prompts;
 
-    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Folder of the answers.")
+    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
     private Path out;
 
-    @Option(names = "--completions", paramLabel = "N", description = "Answers to each (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--completions", paramLabel = "N", description = "Answers per prompt (default: ${DEFAULT-VALUE}).")
     private int completions = 5;
 
     @Option(
             names = "--max-new-tokens",
             paramLabel = "N",
-            description = "Write at most N tokens (default: ${DEFAULT-VALUE}).")
+            description = "Maximum number of tokens per answer (default: ${DEFAULT-VALUE}).")
     private int maxNewTokens = 1024;
 
     @Option(
             names = "--reward",
             paramLabel = "RULE",
-            description = "What is right: gsm8k, choice_zh or choice_en (default: ${DEFAULT-VALUE}).")
+            description = "Reward function that checks the answers: gsm8k, choice_zh or choice_en"
+                    + " (default: ${DEFAULT-VALUE}).")
     private String reward = "gsm8k";
 
     @Option(
             names = "--reward-command",
             arity = "1..*",
             paramLabel = "PROGRAM",
-            description = "Program that says it instead, as grpo.reward.command.")
+            description = "External reward program to use instead, as in grpo.reward.command.")
     private List<String> command = List.of();
 
     @Mixin
@@ -103,7 +109,7 @@ public final class SampleCommand implements Callable<Integer> {
         }
         if (!ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--reward " + reward + ": there are " + ObjectiveSpec.Grpo.REWARDS);
+                    CommandFailure.USAGE, "--reward " + reward + ": give one of " + ObjectiveSpec.Grpo.REWARDS);
         }
         List<String> rows = Files.readAllLines(prompts).stream()
                 .filter(line -> !line.isBlank())
@@ -160,8 +166,8 @@ public final class SampleCommand implements Callable<Integer> {
             if (!before.equals(asked)) {
                 throw new CommandFailure(
                         CommandFailure.USAGE,
-                        out + " has answers that were asked for with " + before + ", not with " + asked
-                                + ": take the same options to go on, or another folder");
+                        out + " has answers that were generated with " + before + ", not with " + asked
+                                + ": use the same options to resume, or choose another folder");
             }
             return;
         }

@@ -15,32 +15,39 @@ import picocli.CommandLine.Option;
  * most likely token is taken.
  */
 final class SamplingOptions {
-    @Option(names = "--greedy", description = "Always take the most likely token.")
+    @Option(names = "--greedy", description = "Greedy decoding: always pick the most likely token.")
     private boolean greedy;
 
-    @Option(names = "--temperature", paramLabel = "X", description = "Divide the logits by X; 0 is --greedy.")
+    @Option(names = "--temperature", paramLabel = "X", description = "Sampling temperature. 0 is the same as --greedy.")
     private Double temperature;
 
-    @Option(names = "--top-k", paramLabel = "K", description = "Keep the K most likely tokens; 0 keeps all.")
+    @Option(
+            names = "--top-k",
+            paramLabel = "K",
+            description = "Top-k sampling: keep the K most likely tokens. 0 keeps all.")
     private Integer topK;
 
-    @Option(names = "--top-p", paramLabel = "P", description = "Keep the most likely tokens that reach probability P.")
+    @Option(
+            names = "--top-p",
+            paramLabel = "P",
+            description = "Nucleus sampling: keep the most likely tokens up to cumulative probability P.")
     private Double topP;
 
     @Option(
             names = "--repetition-penalty",
             paramLabel = "X",
-            description = "Make tokens that occurred already less likely; 1 is off.")
+            description = "Penalty for tokens that have already occurred. 1 turns it off.")
     private Double repetitionPenalty;
 
-    @Option(names = "--seed", paramLabel = "N", description = "Seed of the draws (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seed", paramLabel = "N", description = "Random seed for sampling (default: ${DEFAULT-VALUE}).")
     private long seed;
 
     Sampling of(Path model) throws IOException {
         if (greedy && (temperature != null || topK != null || topP != null)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--greedy takes the most likely token: leave out --temperature, --top-k and --top-p, or --greedy");
+                    "--greedy picks the most likely token, so it cannot be combined with --temperature, --top-k"
+                            + " or --top-p");
         }
         if (greedy) {
             return new Sampling(0, 0, 1, repetitionPenalty == null ? 1 : repetitionPenalty, seed);

@@ -31,12 +31,12 @@ import picocli.CommandLine.Spec;
 /** {@code steel serve}: an OpenAI-compatible server with a chat page. */
 @Command(
         name = "serve",
-        description = "Serve models: a chat page, and an API that clients of OpenAI's understand.",
+        description = "Run an inference server with an OpenAI-compatible API and a chat page.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The first model is loaded at once, others when they are first asked for. Ctrl-C ends the server; answers in work"
-                    + " are finished first."
+            "The first model is loaded at start-up, and the others on their first request. Ctrl-C stops"
+                    + " the server after the requests in progress have finished."
         })
 public final class ServeCommand implements Callable<Integer> {
     @Spec
@@ -45,60 +45,70 @@ public final class ServeCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..*",
             paramLabel = "MODEL",
-            description =
-                    "Model folder, checkpoint, run or hub name (owner/name[@revision]); NAME=MODEL gives it a name.")
+            description = "Model folder, checkpoint, run folder or Hugging Face Hub name (owner/name[@revision])."
+                    + " NAME=MODEL serves it under NAME.")
     private List<String> models = List.of();
 
-    @Option(names = "--model", paramLabel = "MODEL", description = "The same; may be repeated.")
+    @Option(names = "--model", paramLabel = "MODEL", description = "Same as the MODEL parameter; may be repeated.")
     private List<String> more = List.of();
 
     @Option(
             names = "--tokenizer",
             paramLabel = "DIR",
             converter = HubArguments.Tokenizer.class,
-            description = "Folder or hub name of the tokenizer (default: the one with each model).")
+            description = "Tokenizer folder or Hugging Face Hub name (default: each model's own tokenizer).")
     private Path tokenizer;
 
     @Option(
             names = "--host",
             paramLabel = "ADDRESS",
-            description = "Where to listen (default: ${DEFAULT-VALUE}); beyond this machine it takes TLS and a key.")
+            description = "Address to listen on (default: ${DEFAULT-VALUE}). Any address other than loopback needs TLS"
+                    + " and an API key.")
     private String host = "127.0.0.1";
 
-    @Option(names = "--port", paramLabel = "P", description = "Port; 0 takes a free one (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--port", paramLabel = "P", description = "Port, 0 for any free port (default: ${DEFAULT-VALUE}).")
     private int port = 8000;
 
     @Option(
             names = "--api-key-file",
             paramLabel = "FILE",
-            description = "File with the key that clients have to show; STEEL_API_KEY does the same.")
+            description = "File with the API key that clients must send. Alternatively, set STEEL_API_KEY.")
     private Path keyFile;
 
-    @Option(names = "--api-key", paramLabel = "KEY", description = "The key itself; others on this machine may see it.")
+    @Option(
+            names = "--api-key",
+            paramLabel = "KEY",
+            description = "The API key itself. Other users of this machine may be able to see it.")
     private String key;
 
-    @Option(names = "--tls-key-store", paramLabel = "FILE", description = "PKCS12 file with key and certificate.")
+    @Option(
+            names = "--tls-key-store",
+            paramLabel = "FILE",
+            description = "PKCS12 key store with the TLS key and certificate.")
     private Path keyStore;
 
-    @Option(names = "--tls-password-file", paramLabel = "FILE", description = "File with its password.")
+    @Option(names = "--tls-password-file", paramLabel = "FILE", description = "File with the key store's password.")
     private Path passwordFile;
 
     @Option(
             names = "--slots",
             paramLabel = "N",
-            description = "Texts computed at once (default: ${DEFAULT-VALUE}). Answers repeat to the byte for one N.")
+            description = "Maximum batch size for continuous batching (default: ${DEFAULT-VALUE}). Responses are"
+                    + " reproducible byte for byte with the same N.")
     private int slots = 4;
 
     @Option(
             names = "--waiting",
             paramLabel = "N",
-            description = "Texts that may wait; further requests are told to come back (default: ${DEFAULT-VALUE}).")
+            description = "Maximum number of queued sequences. Further requests are told to retry later"
+                    + " (default: ${DEFAULT-VALUE}).")
     private int waiting = 256;
 
     @Option(
             names = "--memory",
             paramLabel = "SIZE",
-            description = "For all models and texts, such as 8GiB (default: two thirds of this machine's).")
+            description = "Memory limit for all models and their KV caches, such as 8GiB (default: two thirds of this"
+                    + " machine's memory).")
     private String memory;
 
     @Mixin
@@ -125,10 +135,10 @@ public final class ServeCommand implements Callable<Integer> {
             out.println("API   " + serving.url() + "/v1");
             out.flush();
             if (!Invocation.of(spec).quiet()) {
-                err.println("Serving " + String.join(", ", serving.names()) + ". Ctrl-C ends it.");
+                err.println("Serving " + String.join(", ", serving.names()) + ". Ctrl-C stops the server.");
             }
             int exitCode = end.get();
-            err.println("Ending; answers in work are finished first.");
+            err.println("Shutting down after the requests in progress have finished.");
             return exitCode;
         }
     }
@@ -149,7 +159,7 @@ public final class ServeCommand implements Callable<Integer> {
                 ? key
                 : keyFile != null ? Files.readString(keyFile) : System.getenv().getOrDefault("STEEL_API_KEY", "");
         if (given.isBlank() && (key != null || keyFile != null)) {
-            throw new CommandFailure(CommandFailure.USAGE, "the API key is empty: clients could not show it");
+            throw new CommandFailure(CommandFailure.USAGE, "the API key is empty: give a key that clients can send");
         }
         return given.isBlank() ? Optional.empty() : Optional.of(given.strip());
     }
@@ -159,7 +169,8 @@ public final class ServeCommand implements Callable<Integer> {
             return Optional.empty();
         }
         if (keyStore == null || passwordFile == null) {
-            throw new CommandFailure(CommandFailure.USAGE, "--tls-key-store and --tls-password-file belong together");
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--tls-key-store and --tls-password-file must be given together");
         }
         return Optional.of(HttpSettings.tls(keyStore, passwordFile, "--tls-key-store"));
     }

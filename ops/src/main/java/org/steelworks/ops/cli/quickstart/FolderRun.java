@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.catalog.CheckpointHash;
+import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -18,23 +21,45 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;
 import org.steelworks.ops.node.wiring.TrainJob;
 
-/** The training run in a quickstart's folder, by the recipe that lies there. */
+/** What both quickstarts share: the folder, its node, training by the folder's recipe, the export and the summary. */
 final class FolderRun {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path dir;
     private final int workers;
     private final QuickstartConsole console;
+    private final Stages stages;
 
-    FolderRun(Path dir, int workers, QuickstartConsole console) {
+    FolderRun(Path dir, int workers, QuickstartConsole console, Stages stages) {
         this.dir = dir;
         this.workers = workers;
         this.console = console;
+        this.stages = stages;
+    }
+
+    /** The exported model, the hash of its weights, and the text that the untrained model generated. */
+    record Trained(Path model, String sha256, String before) {}
+
+    /** The stages of a quickstart; returns the summary file. */
+    interface Body {
+        Path run(LocalNode node) throws Exception;
+    }
+
+    /** Runs the stages on an embedded node, which is closed afterwards. */
+    Path onNode(int port, Body body) throws Exception {
+        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port);
+        console.starts(options.dir());
+        try (LocalNode node = LocalNode.start(options)) {
+            console.say("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
+            return body.run(node);
+        }
     }
 
     /**
@@ -44,8 +69,8 @@ final class FolderRun {
      */
     void begin(boolean resume, String... made) throws IOException {
         if (!resume && Stream.of(made).anyMatch(folder -> Files.exists(dir.resolve(folder)))) {
-            throw new IllegalArgumentException(dir + " holds an earlier quickstart: add --resume to go on with it, or"
-                    + " name another folder with --dir");
+            throw new IllegalArgumentException(dir
+                    + " holds an earlier quickstart: add --resume to continue it, or name another folder with --dir");
         }
         Files.createDirectories(dir);
     }
@@ -54,8 +79,32 @@ final class FolderRun {
         return RunRecipes.reader().read(recipe, new Overrides(List.of(), Map.of()));
     }
 
-    /** Trains to the end; goes on where an interrupted run was, and counts its kills. */
-    JobView train(LocalNode node, Recipe recipe, int kills) throws Exception {
+    /**
+     * Samples the untrained model, trains it and exports it.
+     *
+     * @param draws whether the exported model samples by default, rather than decoding greedily
+     */
+    Trained trainAndExport(LocalNode node, Recipe recipe, String prompt, int kills, ModelCard card, boolean draws)
+            throws Exception {
+        String before = stages.run(Stage.SAMPLE_BEFORE, () -> Stages.sample(untrained(recipe), prompt));
+        console.say("  untrained model: " + Stages.inOneLine(before));
+        JobView job = stages.run(Stage.TRAIN, () -> train(node, recipe, kills));
+        CheckpointFolder checkpoint =
+                new CheckpointCatalog(new DirectoryStore(dir.resolve("run/checkpoints"))).open(job.step());
+        String sha256 = CheckpointHash.ofWeights(checkpoint);
+        return new Trained(stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, draws)), sha256, before);
+    }
+
+    private LanguageModel untrained(Recipe recipe) throws IOException {
+        return LanguageModel.untrained(
+                recipe.spec().model().spec(),
+                recipe.spec().train().seed(),
+                dir.resolve("tokenizer"),
+                ModelDevice.cpu(1));
+    }
+
+    /** Trains to the end. An interrupted run is resumed, and its earlier kills are counted. */
+    private JobView train(LocalNode node, Recipe recipe, int kills) throws Exception {
         long steps = recipe.spec().train().steps();
         Path run = dir.resolve("run");
         RunRecord earlier = RunRecord.read(run);
@@ -78,8 +127,34 @@ final class FolderRun {
         return end;
     }
 
-    CheckpointFolder checkpoint(long step) throws IOException {
-        return new CheckpointCatalog(new DirectoryStore(dir.resolve("run/checkpoints"))).open(step);
+    /** The trained model's continuation of the prompt. */
+    String sample(Trained trained, String prompt) throws Exception {
+        return stages.run(
+                Stage.SAMPLE,
+                () -> Stages.sample(LanguageModel.load(trained.model(), null, ModelDevice.cpu(1)), prompt));
+    }
+
+    /**
+     * Adds both samples to the summary, writes it, and prints the result.
+     *
+     * @param score inserted after the losses; may be empty
+     * @param details printed after the samples
+     */
+    Path finish(ObjectNode summary, Trained trained, String after, String score, String... details) throws IOException {
+        Path file = stages.write(summary.put("sample_before", trained.before()).put("sample", after));
+        console.say("");
+        console.say(String.format(
+                Locale.ROOT,
+                "Loss %.2f -> %.2f%s, total %.0f s",
+                summary.path("first_loss").asDouble(),
+                summary.path("last_loss").asDouble(),
+                score,
+                summary.path("seconds").path("total").asDouble()));
+        console.say("Before:  " + Stages.inOneLine(trained.before()));
+        console.say("After:   " + Stages.inOneLine(after));
+        Stream.of(details).forEach(console::say);
+        console.say("Summary: " + file);
+        return file;
     }
 
     /** What every quickstart says of itself in {@code summary.json}. */

@@ -78,7 +78,8 @@ record ModelChoice(Size size, double tokensPerSecond, long steps, boolean enough
         return List.of(
                 String.format(
                         Locale.ROOT,
-                        "Model: %s parameters, %d layers of width %d, the largest that gets enough to read",
+                        "Model: %s parameters, %d layers of width %d, the largest that can be trained on enough"
+                                + " tokens",
                         rounded(parameters),
                         size.layers(),
                         size.width()),
@@ -92,9 +93,9 @@ record ModelChoice(Size size, double tokensPerSecond, long steps, boolean enough
                         enoughText
                                 ? String.format(
                                         Locale.ROOT,
-                                        "at about %,.0f tokens a second that fills the time (more with --minutes)",
+                                        "at about %,.0f tokens per second, that fills the time (--minutes allows more)",
                                         tokensPerSecond)
-                                : "more teaches next to nothing: more text would"));
+                                : "more steps would help little, but more text would"));
     }
 
     private static String rounded(long parameters) {

@@ -27,17 +27,20 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
         String model = shown(dir.resolve("model"));
         return List.of(
                 "",
-                question.isEmpty() ? "Talk to it, or let it write:" : "Talk to it (" + question + "), or let it write:",
+                question.isEmpty()
+                        ? "Chat with the model, or generate text:"
+                        : "Chat with the model (" + question + "), or generate text:",
                 "  " + steel + " chat " + model,
                 "  " + steel + " serve " + model + "     # in a browser",
                 "  " + steel + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
-                "The same weights without kills, and every checksum:",
+                "Reproduce the same weights without kills, and verify every checksum:",
                 "  " + steel + " quickstart --workers 1 --kills 0 --dir "
                         + shown(dir.resolveSibling(dir.getFileName() + "-calm")),
                 "  " + steel + " checkpoint verify " + shown(dir.resolve("run")),
-                "A model of your own text, from any folder (here the bundled stories stand in for it):",
+                "Train a model on your own text, from any folder (this example uses the bundled stories):",
                 "  " + steel + " quickstart --in " + shown(dir.resolve("clean/stories.jsonl")) + " --minutes 5",
-                "The dashboard ended with this command. A cluster that stays prints its address (http://127.0.0.1:7600):",
+                "The dashboard stopped with this command. Start a cluster that keeps running (dashboard at"
+                        + " http://127.0.0.1:7600):",
                 "  " + steel + " up --workers " + workers + " --dir " + shown(dir.resolve("cluster")),
                 "  " + steel + " submit " + shown(dir.resolve("recipe.yaml")) + " --follow     # in a second terminal");
     }
@@ -52,19 +55,19 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
         String generate = "  " + steel + " generate --model " + shown(dir.resolve("model"));
         List<String> lines = new ArrayList<>(List.of(
                 "",
-                "Let it write:",
+                "Generate text:",
                 generate + " --prompt " + quoted(opening.isEmpty() ? "..." : opening)
                         + " --max-new-tokens 200 --temperature 0.8"));
         if (!question.isEmpty()) {
-            lines.add("Talk to it (" + question + "):");
+            lines.add("Chat with the model (" + question + "):");
             lines.add("  " + steel + " chat " + shown(dir.resolve("model")));
             lines.add("  " + steel + " serve " + shown(dir.resolve("model")) + "     # in a browser");
         }
         lines.addAll(List.of(
-                "Train it longer, or change the recipe and train anew:",
+                "Train it longer, or edit the recipe and train from scratch:",
                 "  " + steel + " continue " + shown(dir.resolve("run")) + " --steps +200",
                 "  " + steel + " train " + shown(dir.resolve("recipe.yaml")) + " --dir " + shown(dir.resolve("run-2")),
-                "What was read, kept and dropped, and why:",
+                "See what was read, kept and dropped, and why:",
                 "  " + shown(dir.resolve("clean/report.html"))));
         return lines;
     }

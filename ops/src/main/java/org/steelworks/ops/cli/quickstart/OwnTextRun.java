@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.quickstart;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -8,10 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import org.steelworks.checkpoint.catalog.CheckpointFolder;
-import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.huggingface.ModelCard;
-import org.steelworks.core.job.JobView;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ModelSpec;
@@ -25,8 +21,6 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.tokenizer.TokenizerTraining;
-import org.steelworks.eval.inference.LanguageModel;
-import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.jobs.finetune.Workload;
 import org.steelworks.ops.jobs.plan.PaceProbe;
@@ -61,48 +55,36 @@ public final class OwnTextRun {
         this.console = console;
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
-        this.run = new FolderRun(dir, spec.workers(), console);
+        this.run = new FolderRun(dir, spec.workers(), console, stages);
     }
 
     /** Runs all stages; returns the file with the summary. */
     public Path run() throws Exception {
         run.begin(spec.resume(), "node");
-        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), spec.workers(), 1, spec.port());
-        console.starts(options.dir());
-        try (LocalNode node = LocalNode.start(options)) {
-            console.say("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
-            PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
-            tell(cleaned);
-            List<Path> documents = cleaned.outputs().stream()
-                    .map(PrepareReport.Output::file)
-                    .filter(file -> cleaned.sets().stream().anyMatch(set -> file.equals(set.name() + ".jsonl")))
-                    .map(file -> dir.resolve("clean").resolve(file))
-                    .toList();
-            stages.run(Stage.TOKENIZER, () -> tokenizer(documents));
-            ShardIndex index = stages.run(Stage.PACK, () -> pack(documents));
-            console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-            Recipe recipe = stages.run(Stage.CHOOSE, () -> recipe(index));
-            Opening opening = Opening.of(documents);
-            String before = stages.run(Stage.SAMPLE_BEFORE, () -> Stages.sample(untrained(recipe), opening.words()));
-            console.say("  untrained it writes: " + Stages.inOneLine(before));
-            JobView job = stages.run(Stage.TRAIN, () -> run.train(node, recipe, 0));
-            CheckpointFolder checkpoint = run.checkpoint(job.step());
-            Path model = stages.run(
-                    Stage.EXPORT,
-                    () -> stages.export(
-                            checkpoint,
-                            new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of()),
-                            true));
-            String after = stages.run(
-                    Stage.SAMPLE,
-                    () -> Stages.sample(LanguageModel.load(model, null, ModelDevice.cpu(1)), opening.words()));
-            ObjectNode summary = run.summary(cleaned, index, recipe, CheckpointHash.ofWeights(checkpoint));
-            summary.put("sample_before", before);
-            summary.put("sample", after);
-            Path file = stages.write(summary);
-            end(summary, opening, file);
-            return file;
-        }
+        return run.onNode(spec.port(), this::runStages);
+    }
+
+    private Path runStages(LocalNode node) throws Exception {
+        PrepareReport cleaned = stages.run(Stage.PREPARE, () -> clean(node));
+        tell(cleaned);
+        List<Path> documents = cleaned.outputs().stream()
+                .map(PrepareReport.Output::file)
+                .filter(file -> cleaned.sets().stream().anyMatch(set -> file.equals(set.name() + ".jsonl")))
+                .map(file -> dir.resolve("clean").resolve(file))
+                .toList();
+        stages.run(Stage.TOKENIZER, () -> tokenizer(documents));
+        ShardIndex index = stages.run(Stage.PACK, () -> pack(documents));
+        console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
+        Recipe recipe = stages.run(Stage.CHOOSE, () -> recipe(index));
+        Opening opening = Opening.of(documents);
+        ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
+        FolderRun.Trained trained = run.trainAndExport(node, recipe, opening.words(), 0, card, true);
+        String after = run.sample(trained, opening.words());
+        Path file = run.finish(run.summary(cleaned, index, recipe, trained.sha256()), trained, after, "");
+        NextSteps.of(dir, spec.workers())
+                .afterOwnText(opening.words(), opening.question())
+                .forEach(console::say);
+        return file;
     }
 
     private PrepareReport clean(LocalNode node) throws IOException {
@@ -163,7 +145,7 @@ public final class OwnTextRun {
                 });
         console.say(String.format(
                 Locale.ROOT,
-                "  Tokenizer: %,d tokens of its own, for %.1f MB of text",
+                "  Tokenizer: %,d tokens, trained on %.1f MB of text",
                 outcome.tokens(),
                 bytes / BYTES_PER_MEGABYTE));
         return tokenizer;
@@ -212,26 +194,5 @@ public final class OwnTextRun {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private LanguageModel untrained(Recipe recipe) throws IOException {
-        return LanguageModel.untrained(
-                recipe.spec().model().spec(), OwnTextRecipe.SEED, dir.resolve("tokenizer"), ModelDevice.cpu(1));
-    }
-
-    private void end(ObjectNode summary, Opening opening, Path file) {
-        console.say("");
-        console.say(String.format(
-                Locale.ROOT,
-                "Loss %.2f -> %.2f, total %.0f s",
-                summary.path("first_loss").asDouble(),
-                summary.path("last_loss").asDouble(),
-                summary.path("seconds").path("total").asDouble()));
-        console.say("Before:  " + Stages.inOneLine(summary.path("sample_before").asText()));
-        console.say("After:   " + Stages.inOneLine(summary.path("sample").asText()));
-        console.say("Summary: " + file);
-        NextSteps.of(dir, spec.workers())
-                .afterOwnText(opening.words(), opening.question())
-                .forEach(console::say);
     }
 }

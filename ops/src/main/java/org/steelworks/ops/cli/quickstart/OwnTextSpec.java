@@ -26,7 +26,7 @@ public record OwnTextSpec(
         }
         if (workers < 1 || workers > OwnTextRecipe.LEAVES) {
             throw new IllegalArgumentException("--workers is " + workers + ", must be 1 to " + OwnTextRecipe.LEAVES
-                    + ": a step has " + OwnTextRecipe.LEAVES + " leaves");
+                    + ": a step has " + OwnTextRecipe.LEAVES + " leaves (gradient accumulation groups)");
         }
     }
 }

@@ -22,9 +22,9 @@ import picocli.CommandLine.Spec;
 /** {@code steel quickstart}. */
 @Command(
         name = "quickstart",
-        description = "The whole product on a bundled corpus: raw files to an evaluated model, with a worker killed on"
-                + " the way and recovered. Three to four minutes. With --in on your own text instead: any folder to a model that"
-                + " writes like it, in the time you give.",
+        description = "Go from raw files to an evaluated model on a bundled corpus, in three to four minutes. One"
+                + " worker is killed during training to show recovery. With --in, train a model on your own"
+                + " text within a time budget.",
         mixinStandardHelpOptions = true)
 public final class QuickstartCommand implements Callable<Integer> {
     private static final int USUAL_MINUTES = 10;
@@ -36,13 +36,13 @@ public final class QuickstartCommand implements Callable<Integer> {
             names = "--in",
             arity = "1..*",
             paramLabel = "PATH",
-            description = "Your own text: files and folders in any usual format.")
+            description = "Your own text: files and folders in any supported format.")
     private List<Path> in;
 
     @Option(
             names = "--minutes",
             paramLabel = "M",
-            description = "With --in: how long it may take, about (default: " + USUAL_MINUTES + ").")
+            description = "With --in: approximate time budget in minutes (default: " + USUAL_MINUTES + ").")
     private Integer minutes;
 
     @Mixin
@@ -51,25 +51,25 @@ public final class QuickstartCommand implements Callable<Integer> {
     @Option(
             names = "--dir",
             paramLabel = "D",
-            description = "Folder for everything (default: quickstart, with --in my-model).")
+            description = "Output folder (default: quickstart, or my-model with --in).")
     private Path dir;
 
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "Worker processes (default: 2, with --in as many as the machine has cores, at most 8).")
+            description = "Number of worker processes (default: 2; with --in, one per CPU core, at most 8).")
     private Integer workers;
 
     @Option(
             names = "--kills",
             paramLabel = "K",
-            description = "Workers killed on the way (default: 1; none with --in).")
+            description = "Number of workers to kill during training (default: 1; none with --in).")
     private Integer kills;
 
-    @Option(names = "--resume", description = "Go on with an interrupted quickstart.")
+    @Option(names = "--resume", description = "Resume an interrupted quickstart.")
     private boolean resume;
 
-    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: a free one).")
+    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: any free port).")
     private int port;
 
     @Override
@@ -81,7 +81,7 @@ public final class QuickstartCommand implements Callable<Integer> {
                 own(new Screen(status));
             }
         } catch (EndSignals.EndAsked asked) {
-            spec.commandLine().getErr().println("Interrupted; go on with --resume");
+            spec.commandLine().getErr().println("Interrupted; continue with --resume");
             return asked.exitCode();
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
@@ -91,7 +91,7 @@ public final class QuickstartCommand implements Callable<Integer> {
 
     private void bundled(QuickstartConsole console) throws Exception {
         if (minutes != null) {
-            throw new IllegalArgumentException("--minutes goes with --in: the bundled quickstart has its length");
+            throw new IllegalArgumentException("--minutes requires --in: the bundled quickstart has a fixed length");
         }
         new QuickstartRun(
                         new QuickstartSpec(
@@ -106,7 +106,8 @@ public final class QuickstartCommand implements Callable<Integer> {
 
     private void own(QuickstartConsole console) throws Exception {
         if (kills != null && kills != 0) {
-            throw new IllegalArgumentException("--kills goes with the bundled quickstart, not with --in");
+            throw new IllegalArgumentException(
+                    "--kills cannot be combined with --in: it applies only to the bundled quickstart");
         }
         for (Path path : in) {
             if (!Files.exists(path)) {

@@ -11,10 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import org.steelworks.checkpoint.catalog.CheckpointFolder;
-import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.huggingface.ModelCard;
-import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareReport;
@@ -61,55 +58,63 @@ public final class QuickstartRun {
         this.console = console;
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
-        this.run = new FolderRun(dir, spec.workers(), console);
+        this.run = new FolderRun(dir, spec.workers(), console, stages);
     }
 
     /** Runs all stages; returns the file with the summary. */
     public Path run() throws Exception {
         run.begin(spec.resume(), "corpus", "node");
-        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), spec.workers(), 1, spec.port());
-        console.starts(options.dir());
-        try (LocalNode node = LocalNode.start(options)) {
-            console.say("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
-            PrepareReport cleaned = texts(node);
-            console.say("  kept " + cleaned.total().kept() + " of "
-                    + cleaned.total().documents() + " documents, "
-                    + cleaned.total().quarantined() + " bad records in quarantine");
-            ShardIndex index = stages.run(Stage.PACK, this::pack);
-            console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-            Recipe recipe = FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps()));
-            String before = stages.run(Stage.SAMPLE_BEFORE, () -> sampleBefore(recipe));
-            console.say("  untrained it writes: " + Stages.inOneLine(before));
-            JobView job = stages.run(Stage.TRAIN, () -> run.train(node, recipe, spec.kills()));
-            CheckpointFolder checkpoint = run.checkpoint(job.step());
-            String sha256 = CheckpointHash.ofWeights(checkpoint);
-            ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
-            Path model = stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, false));
-            ScoreReport scores = stages.run(Stage.EVALUATE, () -> evaluate(model, dir.resolve("corpus/exam")));
-            String sample = stages.run(
-                    Stage.SAMPLE, () -> Stages.sample(LanguageModel.load(model, null, ModelDevice.cpu(1)), PROMPT));
-            Interview interview = stages.run(
-                    Stage.ASK,
-                    () -> Interview.of(
-                            LanguageModel.load(model, null, ModelDevice.cpu(1)),
-                            QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
-            ObjectNode summary = run.summary(cleaned, index, recipe, sha256);
-            RunRecord record = RunRecord.read(dir.resolve("run"));
-            summary.put("kills", record.kills());
-            ArrayNode recoveries = summary.putArray("recovery_seconds");
-            record.recoveries().forEach(recoveries::add);
-            ObjectNode eval = summary.putObject("eval");
-            scores.headline().forEach(eval::put);
-            eval.put("chance", CHANCE);
-            summary.putObject("questions")
-                    .put("asked", interview.asked())
-                    .put("right", interview.right())
-                    .put("known", interview.known());
-            summary.put("answer", interview.example());
-            summary.put("sample_before", before);
-            summary.put("sample", sample);
-            return finish(summary);
-        }
+        return run.onNode(spec.port(), this::runStages);
+    }
+
+    private Path runStages(LocalNode node) throws Exception {
+        PrepareReport cleaned = texts(node);
+        console.say("  kept " + cleaned.total().kept() + " of "
+                + cleaned.total().documents() + " documents, "
+                + cleaned.total().quarantined() + " bad records in quarantine");
+        ShardIndex index = stages.run(Stage.PACK, this::pack);
+        console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
+        Recipe recipe = FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps()));
+        ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
+        FolderRun.Trained trained = run.trainAndExport(node, recipe, PROMPT, spec.kills(), card, false);
+        Path model = trained.model();
+        ScoreReport scores = stages.run(Stage.EVALUATE, () -> evaluate(model, dir.resolve("corpus/exam")));
+        String sample = run.sample(trained, PROMPT);
+        Interview interview = stages.run(
+                Stage.ASK,
+                () -> Interview.of(
+                        LanguageModel.load(model, null, ModelDevice.cpu(1)),
+                        QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
+        ObjectNode summary = run.summary(cleaned, index, recipe, trained.sha256());
+        RunRecord record = RunRecord.read(dir.resolve("run"));
+        summary.put("kills", record.kills());
+        ArrayNode recoveries = summary.putArray("recovery_seconds");
+        record.recoveries().forEach(recoveries::add);
+        ObjectNode eval = summary.putObject("eval");
+        scores.headline().forEach(eval::put);
+        eval.put("chance", CHANCE);
+        summary.putObject("questions")
+                .put("asked", interview.asked())
+                .put("right", interview.right())
+                .put("known", interview.known());
+        summary.put("answer", interview.example());
+        Path file = run.finish(
+                summary,
+                trained,
+                sample,
+                String.format(
+                        Locale.ROOT,
+                        ", benchmark %.0f %% (chance %.0f %%)",
+                        100 * eval.path("cmmlu").asDouble(),
+                        100 * CHANCE),
+                "Asked:   " + interview.example(),
+                "         " + interview.right() + " of " + interview.asked()
+                        + " answers to questions like this one name the correct category",
+                "Weights: sha256 " + trained.sha256());
+        NextSteps.of(dir, spec.workers())
+                .lines(summary.path("questions").path("known").asText())
+                .forEach(console::say);
+        return file;
     }
 
     /** Makes and cleans the corpus. Where shards were made of one, it stays as it is: another build wrote another. */
@@ -121,7 +126,7 @@ public final class QuickstartRun {
             }
         }
         QuickstartCorpus.Written raw = stages.run(Stage.CORPUS, () -> corpus(dir.resolve("corpus")));
-        console.say("  " + raw.records() + " raw records in " + raw.files().size() + " files, dirt included");
+        console.say("  " + raw.records() + " raw records in " + raw.files().size() + " files, including noisy ones");
         return stages.run(Stage.PREPARE, () -> prepare(node, raw.raw()));
     }
 
@@ -171,44 +176,5 @@ public final class QuickstartRun {
                         Stage.EVALUATE.title(),
                         total == 0 ? 0 : (double) done / total,
                         new FittedLine().add(done + "/" + total)));
-    }
-
-    /** What the model writes as training begins with it. */
-    private String sampleBefore(Recipe recipe) throws IOException {
-        return Stages.sample(
-                LanguageModel.untrained(
-                        recipe.spec().model().spec(),
-                        recipe.spec().train().seed(),
-                        dir.resolve("tokenizer"),
-                        ModelDevice.cpu(1)),
-                PROMPT);
-    }
-
-    private Path finish(ObjectNode summary) throws IOException {
-        Path file = stages.write(summary);
-        console.say("");
-        console.say(String.format(
-                Locale.ROOT,
-                "Loss %.2f -> %.2f, exam %.0f %% (chance %.0f %%), total %.0f s",
-                summary.path("first_loss").asDouble(),
-                summary.path("last_loss").asDouble(),
-                100 * summary.path("eval").path("cmmlu").asDouble(),
-                100 * CHANCE,
-                summary.path("seconds").path("total").asDouble()));
-        console.say("Before:  " + Stages.inOneLine(summary.path("sample_before").asText()));
-        console.say("After:   " + Stages.inOneLine(summary.path("sample").asText()));
-        console.say(
-                String.format(Locale.ROOT, "Asked:   %s", summary.path("answer").asText()));
-        console.say(String.format(
-                Locale.ROOT,
-                "         %d of %d answers to questions like this one name the right kind",
-                summary.path("questions").path("right").asInt(),
-                summary.path("questions").path("asked").asInt()));
-        console.say("Weights: sha256 " + summary.path("weights_sha256").asText());
-        console.say("Summary: " + file);
-        NextSteps.of(dir, spec.workers())
-                .lines(summary.path("questions").path("known").asText())
-                .forEach(console::say);
-        return file;
     }
 }

@@ -21,7 +21,8 @@ public record QuickstartSpec(Path dir, int workers, int kills, boolean resume, i
     public QuickstartSpec {
         if (workers < 1 || workers > QuickstartRecipe.LEAVES) {
             throw new IllegalArgumentException("--workers is " + workers + ", must be 1 to " + QuickstartRecipe.LEAVES
-                    + ": a step of the quickstart has " + QuickstartRecipe.LEAVES + " leaves");
+                    + ": a step of the quickstart has " + QuickstartRecipe.LEAVES
+                    + " leaves (gradient accumulation groups)");
         }
         if (kills < 0 || kills > 10) {
             throw new IllegalArgumentException("--kills is " + kills + ", must be 0 to 10");

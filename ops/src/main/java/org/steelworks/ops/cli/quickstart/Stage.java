@@ -10,7 +10,7 @@ enum Stage {
     SAMPLE_BEFORE("Before"),
     TRAIN("Train"),
     EXPORT("Export"),
-    EVALUATE("Exam"),
+    EVALUATE("Eval"),
     SAMPLE("Sample"),
     ASK("Ask");
 

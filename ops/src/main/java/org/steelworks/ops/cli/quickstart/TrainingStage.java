@@ -82,13 +82,13 @@ final class TrainingStage implements JobFollower.Listener {
             case "recovered" ->
                 console.say(String.format(
                         Locale.ROOT,
-                        "  step %d: recovered in %.2f s; not a bit is lost",
+                        "  step %d: recovered in %.2f s; the result is unaffected",
                         event.path("step").asLong(),
                         event.path("recovery_seconds").asDouble()));
             case "joined" -> {
                 present.add(slot(worker));
                 if (began) {
-                    console.say("  worker " + worker + " is back and joins");
+                    console.say("  worker " + worker + " has restarted and rejoins the run");
                 }
             }
             case "lost" -> present.remove(slot(worker));

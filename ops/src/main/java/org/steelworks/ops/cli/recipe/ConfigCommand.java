@@ -18,7 +18,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel config}: recipes before anything runs. */
 @Command(
         name = "config",
-        description = "Check a recipe, print it resolved, or print the schema of recipes.",
+        description = "Validate a recipe (training configuration), print it with all defaults, or print the recipe"
+                + " schema.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(schema|print|validate)")
 public final class ConfigCommand implements Runnable {
@@ -27,7 +28,7 @@ public final class ConfigCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do: schema, print or validate");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: schema, print or validate");
     }
 
     @Command(
@@ -41,11 +42,12 @@ public final class ConfigCommand implements Runnable {
 
     @Command(
             name = "print",
-            description = "Print a recipe with every key written out, and where each value comes from.",
+            description = "Print a recipe with all keys, including defaults, and the source of each value.",
             mixinStandardHelpOptions = true)
     int print(
             @Mixin RecipeOptions recipe,
-            @Option(names = "--plain", description = "Without origins: a recipe for the same run.") boolean plain) {
+            @Option(names = "--plain", description = "Omit the sources. The output is a recipe for the same run.")
+                    boolean plain) {
         Recipe read = recipe.read();
         spec.commandLine().getOut().print(plain ? read.resolvedYaml() : read.withOrigins());
         return 0;
@@ -53,14 +55,14 @@ public final class ConfigCommand implements Runnable {
 
     @Command(
             name = "validate",
-            description = "Read recipes and print everything that is wrong with them; ends with 2 if anything is,"
-                    + " else with 4 if a recipe is not there. Files that a recipe names need not be there yet: they are"
-                    + " warned of, and change nothing in how it ends.",
+            description = "Validate recipes and print all errors. Exits with code 2 if a recipe is invalid, otherwise"
+                    + " with 4 if a recipe file is missing. If a file that a recipe names is missing, that is only"
+                    + " a warning.",
             mixinStandardHelpOptions = true)
     int validate(
             @picocli.CommandLine.Parameters(paramLabel = "RECIPE", arity = "1..*", description = "Recipe files.")
                     List<Path> recipes,
-            @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key; may be repeated.")
+            @Option(names = "--set", paramLabel = "a.b=c", description = "Override a recipe key; may be repeated.")
                     List<String> sets) {
         int result = 0;
         for (Path recipe : recipes) {

@@ -5,8 +5,8 @@ import java.util.Optional;
 /** Says when no end of a document is trained, so that the model never learns to stop. */
 public final class EndTokenRule {
     private static final String HINT =
-            "Write train.ignore_index: -100, which no token has; the padding behind the last document, less than one"
-                    + " block, is then trained too";
+            "Set train.ignore_index: -100, which matches no token; the padding after the last document,"
+                    + " less than one block, is then trained on too";
 
     private EndTokenRule() {}
 

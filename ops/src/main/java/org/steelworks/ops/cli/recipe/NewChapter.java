@@ -6,9 +6,9 @@ import picocli.CommandLine.Option;
 public final class NewChapter {
     @Option(
             names = "--new-chapter",
-            description =
-                    "Go on also where processor, threads or build compute other bits than before: the run begins a"
-                            + " new chapter at its newest checkpoint. Where nothing differs it goes on as it is.")
+            description = "Resume even if a different CPU, thread count or build changes the numerical results. The run"
+                    + " then starts a new chapter (a range of steps with the same numerics) at its newest"
+                    + " checkpoint. Has no effect if nothing differs.")
     private boolean asked;
 
     public boolean asked() {

@@ -41,8 +41,8 @@ public final class PassesRule {
         }
         String what = String.format(
                 Locale.ROOT,
-                "%,d steps of %,d sequences pass %,.1f times over the %,d sequences of %s: beyond about %d passes a model learns its"
-                        + " texts by heart instead of the language",
+                "%,d steps of %,d sequences read %,.1f times the %,d sequences of %s: beyond about %d epochs"
+                        + " a model overfits and memorises its training data",
                 steps,
                 batch,
                 passes,
@@ -50,6 +50,7 @@ public final class PassesRule {
                 most.path(),
                 MANY);
         long enough = Math.max(1, (long) (steps * (MANY / passes)));
-        return Optional.of(new Advice(what, String.format(Locale.ROOT, "Add text, or take about %d steps", enough)));
+        return Optional.of(
+                new Advice(what, String.format(Locale.ROOT, "Add text, or train for about %d steps", enough)));
     }
 }

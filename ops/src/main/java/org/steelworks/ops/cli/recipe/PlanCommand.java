@@ -45,9 +45,8 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code steel plan}: what a recipe needs, before anything runs. */
 @Command(
         name = "plan",
-        description =
-                "Say what a training recipe needs: parameters, memory, disk. Ends with 2 if files that it names are"
-                        + " missing here, with 1 if it does not fit this machine.",
+        description = "Estimate the parameters, memory, disk space and time of a training recipe. Exits with code 2"
+                + " if files that it names are missing, and with 1 if it does not fit this machine.",
         mixinStandardHelpOptions = true)
 public final class PlanCommand implements Callable<Integer> {
     /** Weights and two moments, fp32. */
@@ -62,13 +61,14 @@ public final class PlanCommand implements Callable<Integer> {
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "Workers (default: the recipe's maximum, at most the machine's cores).")
+            description = "Number of workers (default: the recipe's maximum, at most the number of CPU cores).")
     private Integer workers;
 
     @Option(
             names = "--machines",
             paramLabel = "M",
-            description = "Machines like this one that share the workers (default: ${DEFAULT-VALUE}).")
+            description = "Number of machines like this one that the workers are spread over"
+                    + " (default: ${DEFAULT-VALUE}).")
     private int machines = 1;
 
     @Option(
@@ -76,13 +76,13 @@ public final class PlanCommand implements Callable<Integer> {
             paramLabel = "RATE",
             converter = Rate.class,
             description =
-                    "What a machine's network carries, such as 1Gbit, 25Gbit or 400Mbit (default: ${DEFAULT-VALUE}).")
+                    "Network bandwidth per machine, such as 1Gbit, 25Gbit or 400Mbit (default: ${DEFAULT-VALUE}).")
     private LinkRate link = LinkRate.of("10Gbit");
 
     @Option(
             names = "--dir",
             paramLabel = "D",
-            description = "Folder of a fine-tuning run that has begun, whose examples are counted there.")
+            description = "Folder of a fine-tuning run that has started, from which the number of examples is read.")
     private Path dir;
 
     @Option(names = "--json", description = "Print JSON.")
@@ -114,7 +114,7 @@ public final class PlanCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
                     "--dir " + dir + ": there is no folder " + TuningRun.FOLDER
-                            + " in it, so no fine-tuning run has begun there; leave --dir out, or correct it");
+                            + " in it, so no fine-tuning run has started there; omit --dir, or correct it");
         }
         run = dir == null ? ExampleCount.counted(run) : TuningRun.read(run, dir);
         if (run.kind().tunes()) {
@@ -144,7 +144,7 @@ public final class PlanCommand implements Callable<Integer> {
                     .getErr()
                     .println("does not fit: " + here + " workers need " + size(needed) + ", this machine has "
                             + size(machine.memoryBytes())
-                            + "; take fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
+                            + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
             return missing.isEmpty() ? CommandFailure.FAILED : CommandFailure.USAGE;
         }
         return missing.isEmpty() ? 0 : CommandFailure.USAGE;
@@ -272,7 +272,7 @@ public final class PlanCommand implements Callable<Integer> {
                 out,
                 "workers",
                 plan.path("workers").asInt() + " for " + plan.path("leaves").asLong() + " leaves, "
-                        + plan.path("replicas").asInt() + " holders of each bucket");
+                        + plan.path("replicas").asInt() + " replicas of each bucket");
         printMemory(out, "memory of a worker", plan.path("memory_per_worker"));
         if (plan.has("device_memory_per_worker")) {
             printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
@@ -284,14 +284,14 @@ public final class PlanCommand implements Callable<Integer> {
             row(
                     out,
                     "network",
-                    size(busiest) + " a step to and from the busiest of " + machines + " machines: "
+                    size(busiest) + " per step to and from the busiest of " + machines + " machines: "
                             + duration(network.path("step_seconds").asDouble()) + " at " + link);
         }
         printPace(out, plan);
         row(
                 out,
                 "disk",
-                size(plan.path("checkpoint_bytes").asLong()) + " a checkpoint, "
+                size(plan.path("checkpoint_bytes").asLong()) + " per checkpoint, "
                         + size(plan.path("checkpoints_bytes").asLong()) + " with those that are kept");
     }
 
@@ -313,7 +313,8 @@ public final class PlanCommand implements Callable<Integer> {
                 plan.path("longest_row").asLong(),
                 plan.path("mean_padded_row").asLong());
         return steps == 0
-                ? "steps of " + rows + "; how many is known once the examples are read (--dir, when the run has begun)"
+                ? "steps of " + rows
+                        + "; the step count is known once the examples are read (use --dir after the run has started)"
                 : String.format(Locale.ROOT, "%,d steps of %s", steps, rows);
     }
 
@@ -337,7 +338,7 @@ public final class PlanCommand implements Callable<Integer> {
                 "pace",
                 String.format(
                         Locale.ROOT,
-                        "about %,.0f tokens/s, %s a step (guessed from steps of a few layers on this machine)",
+                        "about %,.0f tokens/s, %s per step (extrapolated from a few layers on this machine)",
                         pace.path("tokens_per_second").asDouble(),
                         duration(pace.path("step_seconds").asDouble())));
         double overhead = pace.path("overhead_seconds").asDouble();

@@ -25,7 +25,11 @@ public final class RecipeOptions {
     @Parameters(index = "0", paramLabel = "RECIPE", description = "Recipe file (YAML).")
     private Path recipe;
 
-    @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key of the recipe; may be repeated.")
+    @Option(
+            names = "--set",
+            paramLabel = "a.b=c",
+            description = "Override a recipe key, such as the batch size (train.global_batch=64) or learning rate"
+                    + " (train.optimizer.lr=3e-4); may be repeated.")
     private List<String> sets = new ArrayList<>();
 
     public Path file() {

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(ls|verify|hash|inspect)")
 public final class CheckpointCommand implements Runnable {
-    private static final String WHERE = "A checkpoint, a folder of checkpoints, or a run's folder.";
+    private static final String WHERE = "A checkpoint, a folder of checkpoints, or a run folder.";
 
     @Spec
     private CommandSpec spec;
@@ -39,7 +39,7 @@ public final class CheckpointCommand implements Runnable {
     @Override
     public void run() {
         throw new picocli.CommandLine.ParameterException(
-                spec.commandLine(), "say what to do with the checkpoints: ls, verify, hash or inspect");
+                spec.commandLine(), "missing subcommand: ls, verify, hash or inspect");
     }
 
     @Command(name = "ls", description = "List checkpoints, oldest first.", mixinStandardHelpOptions = true)
@@ -83,11 +83,12 @@ public final class CheckpointCommand implements Runnable {
 
     @Command(
             name = "verify",
-            description = "Read every byte and compare all checksums; ends with 1 where one is damaged.",
+            description = "Read every byte and verify all checksums. Exits with code 1 if a checkpoint is damaged.",
             mixinStandardHelpOptions = true)
     int verify(
             @Parameters(paramLabel = "DIR", description = WHERE) Path dir,
-            @Option(names = "--step", paramLabel = "S", description = "Only the checkpoint of this step.") Long step)
+            @Option(names = "--step", paramLabel = "S", description = "Verify only the checkpoint of this step.")
+                    Long step)
             throws IOException {
         int faults = 0;
         List<CheckpointCatalog.Listing> listings = listings(dir);
@@ -110,12 +111,15 @@ public final class CheckpointCommand implements Runnable {
 
     @Command(
             name = "hash",
-            description = "Print the SHA-256 of a checkpoint's content, whatever workers and buckets wrote it.",
+            description = "Print the SHA-256 of a checkpoint's content. It does not depend on the number of workers or"
+                    + " buckets.",
             mixinStandardHelpOptions = true)
     int hash(
-            @Parameters(paramLabel = "DIR", description = WHERE + " Of several the newest sound one.") Path dir,
-            @Option(names = "--weights", description = "Of the weights alone.") boolean weights,
-            @Option(names = "--step", paramLabel = "S", description = "The checkpoint of this step.") Long step)
+            @Parameters(paramLabel = "DIR", description = WHERE + " Uses the newest valid checkpoint by default.")
+                    Path dir,
+            @Option(names = "--weights", description = "Hash only the weights, without the optimizer state.")
+                    boolean weights,
+            @Option(names = "--step", paramLabel = "S", description = "Use the checkpoint of this step.") Long step)
             throws IOException {
         CheckpointFolder checkpoint = find(dir, step);
         String hash = weights ? CheckpointHash.ofWeights(checkpoint) : CheckpointHash.ofState(checkpoint);
@@ -123,10 +127,14 @@ public final class CheckpointCommand implements Runnable {
         return 0;
     }
 
-    @Command(name = "inspect", description = "Print what a checkpoint holds, as JSON.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "inspect",
+            description = "Describe a checkpoint's contents as JSON.",
+            mixinStandardHelpOptions = true)
     int inspect(
-            @Parameters(paramLabel = "DIR", description = WHERE + " Of several the newest sound one.") Path dir,
-            @Option(names = "--step", paramLabel = "S", description = "The checkpoint of this step.") Long step)
+            @Parameters(paramLabel = "DIR", description = WHERE + " Uses the newest valid checkpoint by default.")
+                    Path dir,
+            @Option(names = "--step", paramLabel = "S", description = "Use the checkpoint of this step.") Long step)
             throws IOException {
         spec.commandLine()
                 .getOut()

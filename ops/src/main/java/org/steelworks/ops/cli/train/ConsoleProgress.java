@@ -65,7 +65,14 @@ final class ConsoleProgress implements JobFollower.Listener {
         sayValidation(step, metrics.path(StepMetricsJson.VALIDATION_LOSS));
         sayReward(step - 1, metrics.path(StepMetricsJson.VALIDATION_REWARD_BEFORE));
         sayReward(step, metrics.path(StepMetricsJson.VALIDATION_REWARD));
-        status.show(this::line);
+        show();
+    }
+
+    /** A run with {@code train.epochs} reports its step count only after it has started. */
+    private void show() {
+        if (began && steps > 0) {
+            status.show(this::line);
+        }
     }
 
     private static double watched(JsonNode metrics) {
@@ -116,10 +123,13 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     @Override
     public void state(JobView job) {
+        boolean counted = steps == 0 && job.steps() > 0;
         steps = job.steps();
         if (job.state().ended() && last != null) {
             status.showNow(line());
             status.keep();
+        } else if (counted) {
+            show();
         }
     }
 

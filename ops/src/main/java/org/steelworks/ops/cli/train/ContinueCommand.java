@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "continue",
-        description = "Give a finished run more steps: it goes on from its last one, in its own folder.",
+        description = "Train a finished run for more steps. It continues from its last step, in the same folder.",
         mixinStandardHelpOptions = true)
 public final class ContinueCommand implements Callable<Integer> {
     private static final String STEPS_FORM = "\\+[1-9][0-9]{0,17}";
@@ -36,15 +36,16 @@ public final class ContinueCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "D", description = "Folder of the run.")
+    @Parameters(index = "0", paramLabel = "D", description = "Run folder.")
     private Path dir;
 
-    @Option(names = "--steps", required = true, paramLabel = "+N", description = "How many steps more.")
+    @Option(names = "--steps", required = true, paramLabel = "+N", description = "Number of additional steps.")
     private String steps;
 
     @Option(
             names = "--rate-zero",
-            description = "Compute the new steps even where their learning rate is 0 and they change nothing.")
+            description = "Run the additional steps even if their learning rate is 0, so that they do not change the"
+                    + " weights.")
     private boolean rateZero;
 
     @Mixin
@@ -54,7 +55,8 @@ public final class ContinueCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         if (!steps.matches(STEPS_FORM)) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--steps is '" + steps + "': write +N, how many steps more than the run has");
+                    CommandFailure.USAGE,
+                    "--steps is '" + steps + "': write +N, where N is the number of additional steps");
         }
         Path folder = dir.toAbsolutePath().normalize();
         Path recorded = folder.resolve(RunFolder.RECIPE);
@@ -91,7 +93,8 @@ public final class ContinueCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "the run in " + folder + " has done " + done + " of its " + steps
-                            + " steps: end it first with steel train " + recorded + " --dir " + folder + " --resume");
+                            + " steps: finish it first with steel train " + recorded + " --dir " + folder
+                            + " --resume");
         }
     }
 }

@@ -30,9 +30,10 @@ public final class IdleStepsRule {
                 + train.schedule().decaySteps()
                 + " (train.schedule.decay_steps) with a learning rate of 0 (train.schedule.min_lr), and a run keeps its"
                 + " schedule. " + (useful == 0 ? "" : "Give --steps +" + useful + ". ")
-                + "To train these weights further, begin a new run with them: steel export " + run
-                + " --out W, then model.init: W in a recipe with a schedule of its own. A recipe whose min_lr is above 0,"
-                + " or whose schedule is constant, can always be continued. --rate-zero computes the steps all the same";
+                + "To train these weights further, start a new run from them: steel export " + run
+                + " --out W, then set model.init: W in a recipe with a new schedule. A recipe whose min_lr is"
+                + " above 0, or whose schedule is constant, can always be continued. --rate-zero runs the steps"
+                + " anyway";
     }
 
     /** The first new step, counted from 0, without a rate; the schedule does not rise again once it has fallen to 0. */

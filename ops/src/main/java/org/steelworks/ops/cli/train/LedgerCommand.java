@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel ledger}: whether a run's steps are what its ledger says. */
 @Command(
         name = "ledger",
-        description = "Verify the ledger of a run: its steps are computed again and compared.",
+        description = "Check that a run is reproducible: recompute its steps and compare them with its ledger (the"
+                + " per-step record).",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(verify)")
 public final class LedgerCommand implements Runnable {
@@ -30,23 +31,24 @@ public final class LedgerCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "say what to do with the ledger: verify");
+        throw new ParameterException(spec.commandLine(), "missing subcommand: verify");
     }
 
     @Command(
             name = "verify",
-            description = "Compute steps again, from the newest checkpoint before them, and compare gradient digest,"
-                    + " outcome, weights digest and samples with the ledger; ends with 1 where a step differs."
-                    + " The steps of a cluster's job are shared by its machines.",
+            description = "Recompute steps from the newest checkpoint before them. Compare each step's gradient digest,"
+                    + " outcome, weights digest and samples with the ledger. Exits with code 1 if a step differs."
+                    + " For a cluster job, the work is spread over the cluster's machines.",
             mixinStandardHelpOptions = true)
     int verify(
             @Parameters(
                             paramLabel = "DIR|ID",
-                            description = "Folder of a run, the --dir of its train; or a job of a cluster, such as"
-                                    + " pretrain-0003, where there is no such folder.")
+                            description =
+                                    "Run folder (the --dir of steel train). If no such folder exists, a job ID such as"
+                                            + " pretrain-0003.")
                     Path dir,
             @Option(names = "--from", paramLabel = "S", description = "First step (default: 1).") Long from,
-            @Option(names = "--to", paramLabel = "S", description = "Last step (default: the ledger's newest).")
+            @Option(names = "--to", paramLabel = "S", description = "Last step (default: the last step in the ledger).")
                     Long to,
             @Mixin ClusterOptions cluster)
             throws IOException, InterruptedException {

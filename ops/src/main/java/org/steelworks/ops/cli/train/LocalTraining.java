@@ -38,16 +38,18 @@ final class LocalTraining {
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "Worker processes (default: the recipe's maximum, at most the machine's cores).")
+            description = "Number of data-parallel worker processes (default: the recipe's maximum, at most the number"
+                    + " of CPU cores).")
     private Integer workers;
 
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Threads of a worker's kernels; part of the fingerprint.")
+            description = "Compute threads per worker. The thread count affects the numerical results, so it is part of"
+                    + " the run's fingerprint.")
     private Integer threads;
 
-    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: a free one).")
+    @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: any free port).")
     private int port;
 
     @Mixin
@@ -121,7 +123,7 @@ final class LocalTraining {
             TrainJob job = new TrainJob(node, text, recipe.spec().train().steps(), name, folder, slots);
             return exitCode(command, job.runUntilSignal(new ConsoleProgress(status), status::say));
         } catch (EndSignals.EndAsked asked) {
-            command.commandLine().getErr().println("Interrupted; go on with --resume");
+            command.commandLine().getErr().println("Interrupted; continue with --resume");
             return asked.exitCode();
         }
     }
@@ -169,7 +171,7 @@ final class LocalTraining {
             return 0;
         }
         if (end.state() == JobState.STOPPED) {
-            command.commandLine().getErr().println("Stopped at step " + end.step() + "; go on with --resume");
+            command.commandLine().getErr().println("Stopped at step " + end.step() + "; continue with --resume");
             return 0;
         }
         throw new CommandFailure(CommandFailure.FAILED, "the run failed at step " + end.step() + ": " + end.reason());

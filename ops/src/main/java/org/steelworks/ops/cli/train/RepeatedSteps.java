@@ -35,6 +35,6 @@ public record RepeatedSteps(long saved, long done) {
         }
         String from = saved == 0 ? "No checkpoint was saved yet" : "The newest checkpoint is that of step " + saved;
         String steps = done == saved + 1 ? "step " + done + " is" : "steps " + (saved + 1) + " to " + done + " are";
-        return Optional.of(from + ": " + steps + " computed again (checkpoint.every_steps says how many that can be)");
+        return Optional.of(from + ": " + steps + " computed again (checkpoint.every_steps limits how many)");
     }
 }

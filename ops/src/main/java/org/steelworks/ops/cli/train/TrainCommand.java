@@ -20,7 +20,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel train}: a recipe on an embedded cluster of this machine. */
 @Command(
         name = "train",
-        description = "Train by a recipe on this machine: one node, N worker processes.",
+        description = "Pretrain or fine-tune (SFT, DPO, GRPO) a model from a recipe on this machine, with N worker"
+                + " processes.",
         mixinStandardHelpOptions = true)
 public final class TrainCommand implements Callable<Integer> {
     @Spec
@@ -29,13 +30,20 @@ public final class TrainCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "RECIPE", description = "Recipe file (YAML).")
     private Path recipe;
 
-    @Option(names = "--dir", paramLabel = "D", description = "Folder of the run's files (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--dir",
+            paramLabel = "D",
+            description = "Run folder, for checkpoints, metrics and logs (default: ${DEFAULT-VALUE}).")
     private Path dir = Path.of("run");
 
-    @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key of the recipe; may be repeated.")
+    @Option(
+            names = "--set",
+            paramLabel = "a.b=c",
+            description = "Override a recipe key, such as the batch size (train.global_batch=64) or learning rate"
+                    + " (train.optimizer.lr=3e-4); may be repeated.")
     private List<String> sets = new ArrayList<>();
 
-    @Option(names = "--resume", description = "Go on with the run that is in the folder.")
+    @Option(names = "--resume", description = "Resume the run in the folder from its newest checkpoint.")
     private boolean resume;
 
     @Mixin
@@ -63,7 +71,7 @@ public final class TrainCommand implements Callable<Integer> {
         if (LocalTraining.holdsRun(folder) && !resume) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    folder + " holds a run already: add --resume to go on with it, or name another folder with --dir");
+                    folder + " already holds a run: add --resume to continue it, or name another folder with --dir");
         }
     }
 }

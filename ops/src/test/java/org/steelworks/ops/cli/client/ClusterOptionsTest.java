@@ -27,8 +27,8 @@ class ClusterOptionsTest {
     @Test
     void shouldNameWhatHoldsTheWrongAddress() {
         assertThatThrownBy(() -> ClusterOptions.address(null, "节点"))
-                .hasMessage("STEEL_CLUSTER '节点' is no address: give one such as http://127.0.0.1:7600");
+                .hasMessage("STEEL_CLUSTER '节点' is not a valid URL: give one such as http://127.0.0.1:7600");
         assertThatThrownBy(() -> ClusterOptions.address("b.example:7600", "http://b.example"))
-                .hasMessageStartingWith("--cluster 'b.example:7600' is no address");
+                .hasMessageStartingWith("--cluster 'b.example:7600' is not a valid URL");
     }
 }

@@ -63,9 +63,9 @@ class CertCommandTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'10.0.0.1,10.0.0.2', node-1, of two",
-        "'10.0.0.1,10.0.0.1,10.0.0.1', node-1, each on a machine of its own",
-        "'10.0.0.1,10.0.0.2,10.0.0.3', node-1, another name for each address",
+        "'10.0.0.1,10.0.0.2', node-1, with two",
+        "'10.0.0.1,10.0.0.1,10.0.0.1', node-1, each on its own machine",
+        "'10.0.0.1,10.0.0.2,10.0.0.3', node-1, a different name for each address",
         "'10.0.0.1,10.0.0.2,10.0.0.3', 'a,b,c', give both --database and --jobs-dir",
     })
     void shouldRefuseControlNodesThatCannotWorkTogether(String hosts, String names, String why) {

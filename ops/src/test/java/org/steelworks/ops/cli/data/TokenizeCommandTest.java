@@ -50,7 +50,7 @@ class TokenizeCommandTest {
     void wrongLinesAreNamedByNumber() {
         assertThat(failure("{\"text\":\"a\"}\n{\"text\":\n")).contains("standard input, line 2: is not JSON");
         assertThat(failure("\n")).contains("line 1");
-        assertThat(failure("{\"txt\":\"a\"}\n")).contains("line 1: has no \"text\"");
+        assertThat(failure("{\"txt\":\"a\"}\n")).contains("line 1: has no string field \"text\"");
         assertThat(failure("{\"text\":\"\\ud800\"}\n")).contains("line 1").contains("surrogate");
         CliRun latin = CliRun.withInput(
                 "{\"text\":\"a\"}\n{\"text\":\"caf\u00E9\"}\n".getBytes(StandardCharsets.ISO_8859_1),

@@ -75,7 +75,7 @@ class ChatCommandTest {
         CliRun run = chat(("x".repeat(60) + "\n").repeat(4) + "/save " + file + "\n" + "y".repeat(400) + "\n");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
-        assertThat(run.err()).contains("messages are forgotten").contains("say it shorter");
+        assertThat(run.err()).contains("messages are dropped").contains("shorten the message");
         assertThat(saved(file).size()).isLessThan(8);
         assertThat(saved(file).path(0).path("role").asText()).isEqualTo("user");
     }

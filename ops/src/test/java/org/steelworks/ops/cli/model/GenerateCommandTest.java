@@ -197,7 +197,7 @@ class GenerateCommandTest {
         Path ids = write("ids.json", "[1]");
         assertThat(CliRun.of("generate", "--model", model, "--prompt", "a", "--greedy", "--top-k", 3)
                         .err())
-                .contains("--greedy takes the most likely token");
+                .contains("--greedy picks the most likely token");
         assertThat(CliRun.of("generate", "--model", model, "--ids", ids, "--chat")
                         .exitCode())
                 .isEqualTo(2);

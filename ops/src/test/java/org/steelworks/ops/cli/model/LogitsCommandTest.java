@@ -91,7 +91,7 @@ class LogitsCommandTest {
         CliRun other = CliRun.of(
                 "logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out, "--device", "tpu");
         assertThat(other.exitCode()).isEqualTo(2);
-        assertThat(other.err()).contains("--device tpu: there are cpu and cuda");
+        assertThat(other.err()).contains("--device tpu: give cpu or cuda");
     }
 
     private Path policy() throws IOException {
@@ -197,7 +197,7 @@ class LogitsCommandTest {
     void objectivesThatCannotBeComputedAreRefused() throws IOException {
         Path pairs = TinyModel.golden("tuning/dpo.safetensors");
 
-        assertThat(refused(pairs, "--objective", "ppo")).contains("there are sft, dpo and grpo");
+        assertThat(refused(pairs, "--objective", "ppo")).contains("give sft, dpo or grpo");
         assertThat(refused(pairs, "--set", "dpo.beta=1")).contains("add --objective");
         assertThat(refused(pairs, "--objective", "dpo", "--set", "dpo.bta=1")).contains("Did you mean dpo.beta?");
         assertThat(refused(pairs, "--objective", "dpo", "--set", "grpo.clip=1")).contains("only keys of dpo");

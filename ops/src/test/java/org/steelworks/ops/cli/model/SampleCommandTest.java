@@ -63,6 +63,6 @@ class SampleCommandTest {
 
         CliRun other = sample(7);
         assertThat(other.exitCode()).isEqualTo(2);
-        assertThat(other.err()).contains("take the same options to go on, or another folder");
+        assertThat(other.err()).contains("use the same options to resume, or choose another folder");
     }
 }

@@ -22,7 +22,7 @@ class FolderRunTest {
     @Test
     void shouldRefuseAnEarlierQuickstartAndNotAFolderOfTexts(@TempDir Path dir) throws IOException {
         Path corpus = Files.createDirectories(dir.resolve("corpus"));
-        FolderRun run = new FolderRun(dir, 1, CONSOLE);
+        FolderRun run = new FolderRun(dir, 1, CONSOLE, new Stages(dir, CONSOLE));
 
         run.begin(false, "node");
         run.begin(true, "corpus", "node");
@@ -30,6 +30,6 @@ class FolderRunTest {
         assertThat(corpus).isDirectory();
         assertThatThrownBy(() -> run.begin(false, "corpus", "node"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("add --resume to go on with it");
+                .hasMessageContaining("add --resume to continue it");
     }
 }

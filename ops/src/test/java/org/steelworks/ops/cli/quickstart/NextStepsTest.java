@@ -18,7 +18,7 @@ class NextStepsTest {
         assertThat(lines(HOME, HOME.resolve("quickstart")))
                 .contains(
                         "  ./steel generate --model quickstart/model --prompt '苹果是' --max-new-tokens 60",
-                        "Talk to it (请问歌手属于哪一类？), or let it write:",
+                        "Chat with the model (请问歌手属于哪一类？), or generate text:",
                         "  ./steel chat quickstart/model",
                         "  ./steel serve quickstart/model     # in a browser",
                         "  ./steel checkpoint verify quickstart/run",
@@ -49,7 +49,7 @@ class NextStepsTest {
         assertThat(steps)
                 .contains("  ./steel generate --model my-model/model --prompt 'it'\\''s a test' --max-new-tokens 200"
                         + " --temperature 0.8")
-                .contains("Talk to it (what's that?):", "  ./steel chat my-model/model");
+                .contains("Chat with the model (what's that?):", "  ./steel chat my-model/model");
         assertThat(new NextSteps(HOME, HOME, HOME.resolve("my-model"), 2).afterOwnText("it", ""))
                 .noneMatch(line -> line.contains("steel chat"));
     }

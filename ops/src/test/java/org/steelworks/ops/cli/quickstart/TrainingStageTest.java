@@ -56,7 +56,8 @@ class TrainingStageTest {
         assertThat(killed).hasSize(1);
         assertThat(said)
                 .containsExactly(
-                        "  worker node-1/w1 is back and joins", "  step 5: killed worker w1 (kill -9), as you asked");
+                        "  worker node-1/w1 has restarted and rejoins the run",
+                        "  step 5: killed worker w1 (kill -9), as you asked");
     }
 
     @Test

@@ -1,0 +1,39 @@
+package org.steelworks.ops.cli.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.cli.console.Streams;
+
+class ConsoleProgressTest {
+    @Test
+    void shouldShowTheFirstStepOfEpochsOnlyWhenTheStepCountIsKnown() {
+        StringWriter shown = new StringWriter();
+        PrintWriter writer = new PrintWriter(shown);
+        AtomicLong nowNs = new AtomicLong();
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get));
+
+        progress.state(job(JobState.STARTING, 0));
+        nowNs.set(60_000_000_000L);
+        progress.step(JsonNodeFactory.instance.objectNode().put("step", 1).put("loss", 2.5));
+        assertThat(shown.toString()).isEmpty();
+
+        progress.state(job(JobState.RUNNING, 12));
+        assertThat(shown.toString()).startsWith("  step 1/12  loss 2.500");
+    }
+
+    private static JobView job(JobState state, long steps) {
+        return new JobView(
+                new JobId("sft-0001"), "a", "sft", state, "", 0, 0, steps, null, null, 1, 1, "/a", 0, 0, null, null);
+    }
+}
