@@ -147,7 +147,7 @@ class MessageWordsTest {
                     public Void visitVariable(VariableTree variable, Void unused) {
                         return variable.getName().toString().startsWith("OLD_")
                                 ? null
-                                : super.visitVariable(variable, unused);
+                                : super.visitVariable(variable, null);
                     }
 
                     @Override
