@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import static org.awaitility.Awaitility.await;
+
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,6 +13,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.core.aeron.AeronSettings;
@@ -31,6 +35,7 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFunction;
@@ -54,6 +59,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final Map<Member, WorkerEngine> engines = new HashMap<>();
     private final Map<Member, Endpoint> endpoints = new HashMap<>();
     private final Map<Integer, byte[]> saved = new HashMap<>();
+    private final Set<Member> idle = ConcurrentHashMap.newKeySet();
     private int streams = 1;
     /** What the ledger would hold. */
     final List<Decision> decisions = new ArrayList<>();
@@ -124,7 +130,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 aeron,
                 driver.driverFolder(),
                 new Parts(slot == wrong),
-                message -> inputs.add(() -> hear(member, message)),
+                message -> {
+                    noteIdle(member, message);
+                    inputs.add(() -> hear(member, message));
+                },
                 error -> inputs.add(() -> failure = String.valueOf(error)));
         engines.put(member, engine);
         engine.hear(new WorkerProtocol.EnterRun(setup, member));
@@ -139,6 +148,21 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** Takes an engine away, and nobody hears of it. */
     void silence(int slot, long incarnation) {
         engines.remove(new Member(id(slot), incarnation)).close();
+    }
+
+    /** Waits for a new heartbeat in which the worker reports that it has nothing to compute. */
+    void awaitIdle(int slot, long incarnation) {
+        Member member = new Member(id(slot), incarnation);
+        idle.remove(member);
+        await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofMinutes(1)).until(() -> idle.contains(member));
+    }
+
+    private void noteIdle(Member member, WorkerProtocol.FromWorker message) {
+        if (message instanceof WorkerProtocol.Notified told
+                && told.notice() instanceof StepNotice.Heartbeat beat
+                && !beat.progress().activity().onDevice()) {
+            idle.add(member);
+        }
     }
 
     /** Drives the coordinator until {@code step} is recorded, or the run has ended. */

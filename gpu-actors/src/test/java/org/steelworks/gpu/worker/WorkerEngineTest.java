@@ -25,7 +25,7 @@ import org.steelworks.core.testkit.Faults;
 @Timeout(300)
 class WorkerEngineTest {
     private static final int STEPS = 23;
-    /** Closed at moments that differ; an engine that does not leave its run hangs in the first or second of them. */
+    /** Closed at different steps; an engine that does not leave its run hangs in the first or second of them. */
     private static final int CLOSED_RUNS = 12;
 
     private record Result(List<Decision> decisions, Digest128 state) {}
@@ -116,8 +116,7 @@ class WorkerEngineTest {
             try (LocalRun run = new LocalRun(setup, 2, 1)) {
                 run.runUntil(step);
                 run.silence(0, 1);
-                // the other one goes as far as it can
-                Thread.sleep(step * 10L);
+                run.awaitIdle(1, 1);
             }
         }
     }

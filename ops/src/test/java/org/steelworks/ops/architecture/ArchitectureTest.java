@@ -15,9 +15,9 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.pekko.dispatch.MailboxType;
 import org.junit.jupiter.api.BeforeAll;
@@ -86,12 +86,18 @@ class ArchitectureTest {
     private static final List<String> EMPTY_NAMES =
             List.of("Util", "Utils", "Helper", "Helpers", "Manager", "Processor", "Impl", "Common");
 
+    /** Classes outside commands and drills that sleep between polls. Do not add to this list. */
+    private static final List<String> POLLING = List.of(
+            "org.steelworks.core.node.LateJournal",
+            "org.steelworks.ops.admin.join.RegistryAdministration",
+            "org.steelworks.ops.node.wiring.JoinedNode");
+
     private JavaClasses code;
 
     @BeforeAll
     void read() {
         code = new ClassFileImporter()
-                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(location -> !location.contains("/test-classes/"))
                 // packaged modules bring their test kits as jars of their own
                 .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages("org.steelworks");
@@ -260,6 +266,14 @@ class ArchitectureTest {
     @Test
     void nobodySleeps() {
         check(noClasses().should().callMethod(Thread.class, "sleep", long.class));
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages("org.steelworks.ops.cli..", "org.steelworks.ops.lab.drill..")
+                .and(describe(
+                        "are not listed as polling",
+                        c -> !POLLING.contains(c.getName().split("\\$")[0])))
+                .should()
+                .callMethod(TimeUnit.class, "sleep", long.class));
     }
 
     @Test

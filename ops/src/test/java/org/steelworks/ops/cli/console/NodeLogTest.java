@@ -51,11 +51,10 @@ class NodeLogTest {
     @Test
     void shouldMoveAFullFileAsideAndForgetTheOldest() throws Exception {
         Path file = node.resolve("100% (mine)").resolve("node.log");
-        NodeLog.into(file, LogSettings.jsonLines(), 100, 1);
+        NodeLog.into(file, LogSettings.jsonLines(), 100, 0);
         Logger logger = context.getLogger("org.steelworks.ops.Some");
         for (int i = 0; i < 7; i++) {
             logger.warn("step {} is decided by a majority of the workers that are left", i);
-            Thread.sleep(20); // sizes are looked at every millisecond
         }
 
         try (Stream<Path> files = Files.list(file.getParent())) {

@@ -1,0 +1,67 @@
+package org.steelworks.ops.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Main source files and packages stay small, and every package says what it is for. */
+class SourceLayoutTest {
+    private static final int MAX_LINES = 700;
+    private static final int MAX_FILES = 45;
+
+    private final List<Path> sources = new ArrayList<>();
+
+    @BeforeEach
+    void findSources() throws IOException {
+        for (String module :
+                List.of("cluster-core", "data-actors/text", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
+                List<Path> found =
+                        files.filter(file -> file.toString().endsWith(".java")).toList();
+                assertThat(found).as(module).isNotEmpty();
+                sources.addAll(found);
+            }
+        }
+    }
+
+    @Test
+    void shouldHaveNoLongFile() throws IOException {
+        List<String> tooLong = new ArrayList<>();
+        for (Path file : sources) {
+            int lines = Files.readAllLines(file).size();
+            if (lines > MAX_LINES) {
+                tooLong.add(file + ": " + lines);
+            }
+        }
+        assertThat(tooLong).as("files with more than %d lines", MAX_LINES).isEmpty();
+    }
+
+    @Test
+    void shouldHaveNoLargePackage() {
+        assertThat(filesPerPackage().entrySet())
+                .as("packages with more than %d files", MAX_FILES)
+                .filteredOn(folder -> folder.getValue() > MAX_FILES)
+                .isEmpty();
+    }
+
+    @Test
+    void shouldDescribeEveryPackage() {
+        assertThat(filesPerPackage().keySet())
+                .as("packages without package-info.java")
+                .filteredOn(folder -> !Files.exists(folder.resolve("package-info.java")))
+                .isEmpty();
+    }
+
+    private Map<Path, Long> filesPerPackage() {
+        return sources.stream().collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
+    }
+}
