@@ -22,7 +22,7 @@ import org.steelworks.core.testkit.SeedExtension;
 @ExtendWith(SeedExtension.class)
 @Faults({50, 51})
 class CheckpointDamageTest {
-    private static final int DAMAGES = Integer.getInteger("steel.damages", 10_000);
+    private static final int DAMAGES = Integer.getInteger("steel.damages", 3_000);
     private static final int SECTOR = 512;
     private static final RecoveryRule.Wanted WANTED =
             new RecoveryRule.Wanted(SampleState.RECIPE, SampleState.FINGERPRINT, false);

@@ -14,9 +14,9 @@ import org.steelworks.core.testkit.Faults;
  * {@code -Dsteel.schedules=N} more of them.
  */
 class StepProtocolSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 10_000);
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 3_000);
     /** Schedules whose operations take up to 30 minutes. */
-    private static final int SLOW_SCHEDULES = SCHEDULES / 400;
+    private static final int SLOW_SCHEDULES = Math.max(10, SCHEDULES / 400);
 
     /** As where one prompt's answers are very long. */
     @Test

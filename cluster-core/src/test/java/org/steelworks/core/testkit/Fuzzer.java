@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Has Jazzer search, guided by coverage, for an input that a reader is not up to, in a process with a capped heap. The first byte of
- * an input chooses the reader. The ordinary run tries a fixed number of inputs, {@code -Dsteel.fuzz.seconds=N} goes on for so long.
+ * an input chooses the reader. It tries a fixed number of inputs, or runs for {@code -Dsteel.fuzz.seconds=N}.
  */
 public final class Fuzzer {
     private static final int ORDINARY_INPUTS = 1_000;

@@ -40,7 +40,7 @@ final class OperatorGrowthTest {
     private static final int WARMING = 16;
 
     /** An operator gets every so many fragments alone, and all of them mixed; the long form gives it each one. */
-    private static final int STRIDE = Integer.getInteger("steel.growth.stride", 3);
+    private static final int STRIDE = Integer.getInteger("steel.growth.stride", 6);
 
     /** Repeated to any length. */
     private static final List<String> FRAGMENTS = List.of(

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 /** What the ordinary run leaves out is run by {@code steel test --long}: no test is run by neither. */
 class LongTestsTest {
     private static final Path HOME = Path.of("..");
-    private static final Pattern LONG = Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$");
+    private static final Pattern LONG =
+            Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$|^(final )?class .* implements Fuzzed");
 
     @Test
     void shouldListEveryTestThatIsTaggedLongAndNoneThatIsGone() throws IOException {
@@ -28,7 +29,9 @@ class LongTestsTest {
         for (String module :
                 List.of("cluster-core", "data-actors/text", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
             try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                for (Path file : files.filter(path -> !path.endsWith("Fuzzed.java"))
+                        .filter(Files::isRegularFile)
+                        .toList()) {
                     all.add(module + " " + file.getFileName());
                     if (LONG.matcher(Files.readString(file)).find()) {
                         tagged.add(module + " " + file.getFileName());
