@@ -33,7 +33,6 @@
 
     <pekko.version>1.2.1</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
-    <pekko-management.version>1.1.1</pekko-management.version>
     <pekko-jdbc.version>1.1.1</pekko-jdbc.version>
     <aeron.version>1.51.0</aeron.version>
     <agrona.version>2.4.0</agrona.version>
@@ -61,6 +60,8 @@
     <steel.test.offline>1</steel.test.offline>
     <steel.goldens/>
     <steel.test.forks>1</steel.test.forks>
+    <!-- Each module picks the direction that starts its longest tests early, so that both forks finish together. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <surefire.groups/>
     <surefire.excludedGroups>goldens,long,real</surefire.excludedGroups>
   </properties>
@@ -84,10 +85,6 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-jdbc_2.13</artifactId><version>${pekko-jdbc.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-core_2.13</artifactId><version>${pekko-http.version}</version></dependency>
-      <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-spray-json_2.13</artifactId><version>${pekko-http.version}</version></dependency>
-      <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-testkit_2.13</artifactId><version>${pekko-http.version}</version></dependency>
-      <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management_2.13</artifactId><version>${pekko-management.version}</version></dependency>
-      <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management-cluster-http_2.13</artifactId><version>${pekko-management.version}</version></dependency>
 
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-client</artifactId><version>${aeron.version}</version></dependency>
@@ -107,7 +104,6 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>3.30.6</version></dependency>
-      <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>0.10.1</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.3.232</version></dependency>
       <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>42.7.5</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>1.14.6</version></dependency>
@@ -182,15 +178,10 @@
             <release>${maven.compiler.release}</release>
             <parameters>true</parameters>
             <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <!-- text put together by StringBuilder: each first use of the dynamic form makes classes at the start of a command -->
+              <!-- Concatenate with StringBuilder: the dynamic form generates classes on first use, which slows every command's start. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:ERROR -Xep:NonFinalStaticField:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:EmptyCatch:ERROR -Xep:DefaultCharset:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:InvalidBlockTag:OFF -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:BadImport:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:IdentityHashMapUsage:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF -Xep:RedundantControlFlow:OFF -Xep:StringConcatToTextBlock:OFF -Xep:SystemConsoleNull:OFF -Xep:IntLongMath:ERROR -Xep:NarrowCalculation:ERROR -Xep:OperatorPrecedence:ERROR -Xep:ReferenceEquality:ERROR -Xep:StreamResourceLeak:ERROR</arg>
+              <arg>-proc:none</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
         <plugin>
@@ -200,6 +191,7 @@
             <forkCount>${steel.test.forks}</forkCount>
             <groups>${surefire.groups}</groups>
             <excludedGroups>${surefire.excludedGroups}</excludedGroups>
+            <reportsDirectory>${project.basedir}/target/surefire-reports</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
             <reportFormat>plain</reportFormat>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
@@ -228,9 +220,6 @@
               <endWithNewline/>
             </java>
           </configuration>
-          <executions>
-            <execution><id>format</id><phase>verify</phase><goals><goal>check</goal></goals></execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.5.0</version>
@@ -271,14 +260,48 @@
       <id>newer-jdk</id>
       <activation><jdk>[18,)</jdk></activation>
       <properties><spotless.check.skip>true</spotless.check.skip></properties>
+    </profile>
+    <profile>
+      <!-- -Dsteel.checks compiles with Error Prone and fails on any warning. -->
+      <id>checks</id>
+      <activation><jdk>[17,18)</jdk><property><name>steel.checks</name></property></activation>
+      <properties><maven.compiler.failOnWarning>true</maven.compiler.failOnWarning></properties>
       <build>
+        <!-- A separate folder, because Maven would take classes compiled without the checks as up to date. -->
+        <directory>${project.basedir}/target/checked</directory>
         <pluginManagement>
           <plugins>
             <plugin>
               <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <compilerArgs combine.self="override"><arg>-XDstringConcat=inline</arg></compilerArgs>
-                <annotationProcessorPaths combine.self="override"/>
+                <!-- javac honours -XDignore.symbol.file only in a process of its own. -->
+                <fork>true</fork>
+                <executable>${java.home}/bin/javac</executable>
+                <compilerArgs combine.self="override">
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                  <arg>-XDstringConcat=inline</arg>
+                  <!-- The only way to silence the warning about sun.misc.Signal, which has no public replacement. -->
+                  <arg>-XDignore.symbol.file</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:ERROR -Xep:NonFinalStaticField:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:EmptyCatch:ERROR -Xep:DefaultCharset:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:InvalidBlockTag:OFF -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:BadImport:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:IdentityHashMapUsage:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF -Xep:RedundantControlFlow:OFF -Xep:StringConcatToTextBlock:OFF -Xep:SystemConsoleNull:OFF -Xep:IntLongMath:ERROR -Xep:NarrowCalculation:ERROR -Xep:OperatorPrecedence:ERROR -Xep:ReferenceEquality:ERROR -Xep:StreamResourceLeak:ERROR</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                </annotationProcessorPaths>
               </configuration>
             </plugin>
           </plugins>

@@ -21,7 +21,7 @@ Makes steelworks-VERSION-linux-x86_64.tar.gz with its sha256 in DIR (default: ta
                 printf '%s\n' "$usage"
                 exit 0
                 ;;
-            *) fail "steel dist does not know $1
+            *) fail "steel dist: unknown option $1
 $usage" 2 ;;
         esac
     done

@@ -22,7 +22,7 @@ ensure_chromium() {
         || fail "installing Chromium failed, see $state/chromium.log; $advice"
 }
 
-# Programs that a model wrote run in a cage that bubblewrap makes, with the system's Python.
+# Programs that a model wrote run in a bubblewrap sandbox, with the system's Python.
 ensure_bubblewrap() {
     for needed in "bwrap bubblewrap" "/usr/bin/python3 python3"; do
         command -v "${needed% *}" >/dev/null 2>&1 && continue
@@ -70,20 +70,19 @@ ensure_venv() {
 run_tests() {
     goldens=
     mode=all
-    since=HEAD
+    since=
     usage='usage: steel test [--goldens DIR] [arguments for Maven]
-       steel test --quick [--since REV] [arguments for Maven]
+       steel test --quick [arguments for Maven]
        steel test --long [arguments for Maven]
        steel test --real [arguments for Maven]
        steel test --fault N [arguments for Maven]
-Runs the tests of the project, long ones in their short form. With --goldens also those that compare with the reference files in DIR.
-Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
---quick  takes less than 4 minutes once the project is compiled: first the tests of what differs from the last commit, or
-         from REV, then of the other modules as far as the time reaches; no tests that start processes.
---long   the long forms of the tests that have one (.ci/long-tests): hours.
+Checks the Java format, compiles with Error Prone, and runs the tests, long ones in their short form. Also runs .ci/lint on
+Python, shell and JavaScript files. --goldens adds the tests that compare with the reference files in DIR.
+--quick  checks the Java format and runs the tests in .ci/quick-tests, without Error Prone. Needs only a JDK and Maven.
+--long   runs the long forms of the tests in .ci/long-tests. Takes hours.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
          Takes less than 20 minutes on 2 cores.
---fault  the tests of fault N of docs/internals/faults.md.'
+--fault  runs the tests of fault N in docs/internals/faults.md.'
     while [ $# -gt 0 ]; do
         case $1 in
             --goldens)
@@ -116,6 +115,7 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
                 mode=fault fault=${1#--fault=}
                 shift
                 ;;
+            # accepted for existing scripts; the quick tier is the same for every revision
             --since)
                 [ $# -ge 2 ] || fail "--since needs a revision" 2
                 since=$2
@@ -132,19 +132,20 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
             *) break ;;
         esac
     done
-    [ "$mode" = quick ] || [ "$since" = HEAD ] || fail "--since belongs to --quick" 2
+    [ "$mode" = quick ] || [ "${since:-HEAD}" = HEAD ] || fail "--since requires --quick" 2
     if [ -n "$goldens" ]; then
-        [ "$mode" = all ] || fail "--goldens does not go with --$mode" 2
+        [ "$mode" = all ] || fail "--goldens cannot be combined with --$mode" 2
         [ -d "$goldens" ] || fail "--goldens $goldens: there is no such folder" 4
         goldens=$(cd "$goldens" && pwd -P)
         set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long,real "$@"
     fi
     need_maven
-    if [ "$mode" != real ]; then
+    if [ "$mode" != real ] && [ "$mode" != quick ]; then
         ensure_chromium
         ensure_postgresql
         ensure_bubblewrap
         ensure_ssh
+        ensure_program openssl openssl certificates
     fi
     [ "$mode" != all ] || ensure_venv
     if [ "$mode" = long ]; then
@@ -157,29 +158,40 @@ Also checks Python files with ruff and mypy, and shell scripts with shellcheck.
     log=$state/test.log
     : >"$log"
     result=0
-    : >"$state/test.begun"
     started=$(date +%s)
     case $mode in
         # many tests wait more than they compute, and most compute on one core
         all)
-            "$home/.ci/lint" >"$state/lint.out" 2>&1 || result=1
-            cat "$state/lint.out"
-            maven_tests -Dsteel.test.forks=2 "$@" verify
-            tail -n 1 "$state/lint.out"
+            if format_and_compile -Dsteel.checks "$@"; then
+                "$home/.ci/lint" >"$state/lint.out" 2>&1 || result=1
+                cat "$state/lint.out"
+                maven_tests -Dsteel.checks -Dsteel.test.forks=2 "$@" test
+                tail -n 1 "$state/lint.out"
+            fi
             ;;
+        quick) format_and_compile "$@" && quick_tests "$@" ;;
         real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
             -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 "$@" test ;;
         long) long_tests "$@" ;;
         fault) fault_tests "$@" ;;
-        quick) quick_tests "$@" ;;
     esac
-    remember_times
     summary "$log" "$result" "$(($(date +%s) - started))"
-    if [ "$mode" = quick ]; then
-        say_left_out
-        grep -q '^Ran' "$state/test.ran" || fail "no test ran; see $log"
-    fi
     exit "$result"
+}
+
+# Checks the format of all modules and then compiles them, on all cores, so that a slip is reported before any test runs.
+format_and_compile() {
+    printf 'steel test: checking the Java format\n'
+    maven_tests -q -T 1C "$@" spotless:check
+    [ "$result" -eq 0 ] || return 1
+    maven_tests -T 1C "$@" test-compile
+    [ "$result" -eq 0 ]
+}
+
+quick_tests() {
+    tests=$(sed 's/#.*//' "$home/.ci/quick-tests" | awk NF | paste -sd,)
+    maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real \
+        -Dsteel.test.forks=2 -Dsteel.test.tier=1 "$@" test
 }
 
 # maven_tests ARGUMENT...: runs Maven, adds to the log and sets result where it fails. A failed test does not keep the tests
@@ -218,92 +230,6 @@ fault_tests() {
     maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \
         "-Dtest=$(printf '%s\n' "$found" | cut -d' ' -f2 | sort -u | paste -sd,)" -Dsurefire.failIfNoSpecifiedTests=false \
         "-Dsteel.faults=$fault" "$@" test
-}
-
-# --- steel test --quick
-
-QUICK_SECONDS=220
-
-# The modules that differ from a revision, untracked files included.
-changed_files() {
-    (cd "$home" && git diff --name-only "$since" && git ls-files --others --exclude-standard)
-}
-
-quick_tests() {
-    (cd "$home" && git rev-parse -q --verify "$since^{commit}" >/dev/null 2>&1) \
-        || fail "--since $since: there is no such revision here" 4
-    changed_files >"$state/changed"
-    changed=
-    others=
-    for m in $modules; do
-        if grep -q "^$m/" "$state/changed"; then changed="$changed $m"; else others="$others $m"; fi
-    done
-    printf 'steel test:%s differs from %s\n' "${changed:- nothing}" "$since"
-    printf 'steel test: compiling; the 4 minutes begin after that\n'
-    maven_tests -q "$@" test-compile
-    [ "$result" -eq 0 ] || return
-    quick_end=$(($(date +%s) + QUICK_SECONDS))
-    rm -f "$state/quick.left"
-    # shellcheck disable=SC2086
-    quick_part $changed -- "$@"
-    # shellcheck disable=SC2086
-    quick_part $others -- "$@"
-}
-
-# quick_part MODULE... -- ARGUMENT...: the tests of these modules, each with an equal share of the time that is left.
-quick_part() {
-    parts=
-    while [ "$1" != -- ]; do
-        parts="$parts $1"
-        shift
-    done
-    shift
-    [ -n "$parts" ] || return 0
-    now=$(date +%s)
-    if [ $((quick_end - now)) -lt 10 ]; then
-        for m in $parts; do
-            (cd "$home/$m/src/test/java" && find . -name '*Test.java' ! -name '*SystemTest.java') \
-                | sed 's|^\./||; s|\.java$||; s|/|.|g' >>"$state/quick.left"
-        done
-        return 0
-    fi
-    {
-        sed -n 's|.*/\([A-Za-z0-9]*\)\.java$|\1|p' "$state/changed" | sed 's/Test$//; s/$/Test/; s/^/first /' | sort -u
-        [ ! -r "$state/test-times" ] || sed 's/^/took /' "$state/test-times"
-    } >"$state/quick"
-    patterns='!*SystemTest'
-    count=$(echo "$parts" | wc -w)
-    number=0
-    for m in $parts; do
-        number=$((number + 1))
-        case $m in
-            cluster-core) package=core ;;
-            data-actors/text) package=text ;;
-            *) package=${m%-actors} ;;
-        esac
-        echo "until $package $((now + (quick_end - now) * number / count))" >>"$state/quick"
-        patterns="org/steelworks/$package/**/*Test,$patterns"
-    done
-    maven_tests -pl "$(echo $parts | tr ' ' ,)" -am "-Dtest=$patterns" -Dsurefire.failIfNoSpecifiedTests=false \
-        "-Dsteel.quick=$state/quick" -Djunit.jupiter.extensions.autodetection.enabled=true \
-        -Djunit.jupiter.testclass.order.default=org.steelworks.core.testkit.QuickRun "$@" test
-}
-
-say_left_out() {
-    left=$(sort -u "$state/quick.left" 2>/dev/null | tee "$state/left-out" | wc -l)
-    [ "$left" -eq 0 ] || printf 'steel test: %s test classes were left out, whole or in part, for lack of time: %s\n' "$left" "$state/left-out"
-    printf 'steel test: left out as ever with --quick: tests that start processes (*SystemTest)\n'
-}
-
-# Keeps what each test class took, for the next --quick, and whether any ran.
-remember_times() {
-    find "$home" -path '*/target/surefire-reports/TEST-*.xml' -newer "$state/test.begun" 2>/dev/null \
-        | while read -r report; do
-            sed -n 's/^<testsuite .* name="\([^"]*\)" time="\([0-9.]*\)" tests="\([0-9]*\)" .* skipped="\([0-9]*\)".*/\1 \2 \3 \4/p' "$report"
-        done >"$state/test.reports"
-    awk '$3 > $4 { print "Ran " $1 }' "$state/test.reports" >"$state/test.ran"
-    { awk '$4 == 0 { print $1, $2 }' "$state/test.reports"; cat "$state/test-times" 2>/dev/null; } \
-        | awk '!seen[$1]++' >"$state/test-times.tmp" && mv "$state/test-times.tmp" "$state/test-times"
 }
 
 # Adds up the closing line of every module, and names the first tests that failed, with the start of what they said.

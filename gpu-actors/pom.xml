@@ -12,6 +12,11 @@
   <name>Steelworks gpu-actors</name>
   <description>Kernels, the model, the training step and the worker process</description>
 
+  <properties>
+    <!-- The longest tests are in the package worker. -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId></dependency>
     <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-engine</artifactId></dependency>

@@ -19,9 +19,9 @@
     <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>eval</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId></dependency>
-    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-spray-json_2.13</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-typed_2.13</artifactId></dependency>
-    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management-cluster-http_2.13</artifactId></dependency>
+    <!-- No code uses sharding, but nodes of earlier releases compare one of its settings when a node joins them. -->
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-sharding_2.13</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
     <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

@@ -13,6 +13,11 @@
   <name>Steelworks text</name>
   <description>Unicode, HTML, tokenizers, chat templates and small text models; uses no other module</description>
 
+  <properties>
+    <!-- The longest tests are in the package tokens. -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+  </properties>
+
   <dependencies>
     <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -1,0 +1,60 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  format-and-compile:
+    timeout-minutes: 20
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 17, cache: maven}
+      - run: mvn -B -ntp -T 1C spotless:check
+      - run: mvn -B -ntp -T 1C -Dsteel.checks test-compile
+      - run: .ci/lint
+
+  quick:
+    timeout-minutes: 20
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 17, cache: maven}
+      - run: ./steel test --quick
+
+  full:
+    needs: [format-and-compile, quick]
+    timeout-minutes: 75
+    runs-on: ubuntu-24.04
+    # The tests install Debian packages and create network namespaces and sandboxes, which needs a privileged root.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size=4g
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates curl git iproute2 maven openjdk-17-jdk-headless procps
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0}
+      - uses: actions/setup-node@v4
+        with: {node-version: 22}
+      - run: git config --global --add safe.directory "$PWD"
+      - run: ./steel test
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: full-logs
+          path: |
+            .steel/*.log
+            **/target/surefire-reports
+            **/target/fuzz
+          include-hidden-files: true

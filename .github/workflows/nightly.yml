@@ -1,0 +1,35 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    timeout-minutes: 360
+    runs-on: ubuntu-24.04
+    # The tests install Debian packages and create network namespaces and sandboxes, which needs a privileged root.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size=4g
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates curl git iproute2 maven openjdk-17-jdk-headless procps
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0}
+      - uses: actions/setup-node@v4
+        with: {node-version: 22}
+      - run: git config --global --add safe.directory "$PWD"
+      - run: ./steel test --long
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: long-logs
+          path: |
+            .steel/*.log
+            **/target/surefire-reports
+            **/target/fuzz
+          include-hidden-files: true
