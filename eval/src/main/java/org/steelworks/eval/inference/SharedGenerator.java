@@ -34,14 +34,6 @@ public final class SharedGenerator implements AutoCloseable {
      */
     public record Limits(int rows, int waiting, long memory, long remembered) {}
 
-    /**
-     * How much is done.
-     *
-     * @param writing texts in work
-     * @param waiting texts in the queue
-     */
-    public record Load(int writing, int waiting) {}
-
     /** Runs something with the generator on the device, and waits for it. */
     interface OnDevice {
         void run(String what, Consumer<BatchGenerator> body);
@@ -124,11 +116,6 @@ public final class SharedGenerator implements AutoCloseable {
     /** Bytes of a text that is as long as a model reads. */
     public static long textBytes(ModelSpec spec) {
         return BatchGenerator.bytes(spec, spec.maxPositions(), 1);
-    }
-
-    /** How much is done now. */
-    public synchronized Load load() {
-        return new Load(writing, waiting.size());
     }
 
     /** Whoever cannot take the news keeps nobody else from writing. */

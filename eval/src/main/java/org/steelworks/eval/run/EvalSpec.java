@@ -73,10 +73,6 @@ public record EvalSpec(
         return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking);
     }
 
-    public EvalSpec withTokenizer(Path folder) {
-        return new EvalSpec(model, folder, tasks, data, out, limit, fewShot, promptMappers, device, asking);
-    }
-
     public EvalSpec withLimit(long samples) {
         return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, asking);
     }
