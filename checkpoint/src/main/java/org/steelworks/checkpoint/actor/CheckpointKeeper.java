@@ -199,7 +199,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
             return false;
         }
         if (!save.begin.members().contains(member)) {
-            drop("a group of " + member + ", which is no member of the save of step " + save.step());
+            drop("a group of " + member + ", which does not take part in the save of step " + save.step());
             return false;
         }
         return save.groups.put(member, written.group()) == null;
@@ -266,7 +266,9 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         try {
             publisher.catalog().clearTemporary(step);
         } catch (IOException e) {
-            getContext().getLog().warn("unfinished checkpoints before step {} stay behind: {}", step, e.getMessage());
+            getContext()
+                    .getLog()
+                    .warn("unfinished checkpoints before step {} could not be removed: {}", step, e.getMessage());
         }
     }
 
@@ -283,7 +285,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     private Behavior<Command> onAbandon(Abandon abandon) {
         if (concerns(abandon.step())) {
             long step = save.step();
-            getContext().getLog().info("the checkpoint of step {} is given up: {}", step, abandon.reason());
+            getContext().getLog().info("the checkpoint of step {} is abandoned: {}", step, abandon.reason());
             discard(step);
             answer(new Abandoned(step, abandon.reason()));
         } else {
@@ -321,7 +323,9 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         try {
             publisher.discard(step);
         } catch (IOException e) {
-            getContext().getLog().warn("unfinished checkpoint of step {} stays behind: {}", step, e.getMessage());
+            getContext()
+                    .getLog()
+                    .warn("unfinished checkpoint of step {} could not be removed: {}", step, e.getMessage());
         }
     }
 

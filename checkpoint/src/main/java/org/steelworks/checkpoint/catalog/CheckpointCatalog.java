@@ -74,7 +74,7 @@ public final class CheckpointCatalog {
     public CheckpointFolder open(long step) throws IOException {
         String folder = CheckpointFacts.folder(step);
         if (!store.exists(folder)) {
-            throw new NoSuchFileException(store.describe(folder) + ": is not there; this folder holds the steps "
+            throw new NoSuchFileException(store.describe(folder) + ": does not exist; this folder holds the steps "
                     + list().stream().map(Listing::step).toList());
         }
         return CheckpointFolder.open(store, folder);
@@ -161,7 +161,7 @@ public final class CheckpointCatalog {
             CheckpointFolder checkpoint = CheckpointFolder.open(store, folder);
             long said = checkpoint.manifest().facts().step();
             if (said != step) {
-                return new Listing(step, null, "its manifest is of step " + said);
+                return new Listing(step, null, "its manifest is for step " + said);
             }
             return new Listing(step, checkpoint, null);
         } catch (FormatException | IOException e) {

@@ -117,12 +117,12 @@ public final class CheckpointFolder {
             checkPositions(file.getValue(), layout);
             String inStore = AtomicPublish.join(folder, file.getKey());
             if (!store.exists(inStore)) {
-                throw new FormatException(path(file.getKey()) + " is missing, the manifest names it");
+                throw new FormatException(path(file.getKey()) + " is missing, but the manifest lists it");
             }
             try (Store.Input in = store.open(inStore)) {
                 if (in.size() != layout.fileBytes()) {
                     throw new FormatException(path(file.getKey()) + ": has " + in.size() + " bytes, the manifest says "
-                            + layout.fileBytes() + ": cut short or damaged");
+                            + layout.fileBytes() + ": truncated or damaged");
                 }
             }
         }
@@ -134,7 +134,7 @@ public final class CheckpointFolder {
                 String tensor = part.tensorName(entry.bucket().ordinal());
                 long expected = layout.dataStart() + layout.find(tensor).begin();
                 if (entry.position(part) != expected) {
-                    throw new FormatException(path(Manifest.FILE) + ": tensor " + tensor + " is said to lie at byte "
+                    throw new FormatException(path(Manifest.FILE) + ": tensor " + tensor + " is listed at byte "
                             + entry.position(part) + " of " + entry.file() + ", the layout gives " + expected);
                 }
             }

@@ -80,7 +80,7 @@ public final class CheckpointHash {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no SHA-256, which every Java must have", e);
+            throw new IllegalStateException("this Java runtime has no SHA-256", e);
         }
     }
 }

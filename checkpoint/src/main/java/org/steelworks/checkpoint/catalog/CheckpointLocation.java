@@ -49,7 +49,7 @@ public final class CheckpointLocation {
         Path inside = path.resolve(FOLDER);
         Path folder = Files.isDirectory(inside) ? inside : path;
         if (!Files.isDirectory(folder)) {
-            throw new NoSuchFileException(path + ": is no folder; give a run's folder or one with checkpoints");
+            throw new NoSuchFileException(path + ": is not a folder; specify a run's folder or one with checkpoints");
         }
         return new CheckpointCatalog(new DirectoryStore(folder));
     }
@@ -135,15 +135,16 @@ public final class CheckpointLocation {
             if (fault == null
                     && CheckpointPublisher.superseded(
                             listing.checkpoint().manifest().facts(), present)) {
-                fault = "chapter " + present.number() + " began behind step " + present.step() + " and superseded it";
+                fault = "chapter " + present.number() + " began after step " + present.step() + " and superseded it";
             }
             if (fault == null) {
                 return new Found(listing.checkpoint(), passedOver);
             }
-            passedOver.add("step " + listing.step() + " was passed over: " + fault);
+            passedOver.add("step " + listing.step() + " was skipped: " + fault);
         }
         if (passedOver.isEmpty()) {
-            throw new NoSuchFileException(path + ": holds no checkpoint; give a run's folder or one with checkpoints");
+            throw new NoSuchFileException(
+                    path + ": holds no checkpoint; specify a run's folder or one with checkpoints");
         }
         throw new FormatException(path + " holds no usable checkpoint: " + String.join("; ", passedOver));
     }

@@ -172,12 +172,12 @@ public final class CheckpointPublisher {
         }
         if (superseded(old.manifest().facts())) {
             delete(folder);
-            notes.add(folder + " was of an earlier chapter and is replaced");
+            notes.add(folder + " belonged to an earlier chapter and is replaced");
             return false;
         }
         requireSame(old, manifest);
         discard(manifest.facts().step());
-        notes.add(folder + " was there already with the same content");
+        notes.add(folder + " already existed with the same content");
         return true;
     }
 

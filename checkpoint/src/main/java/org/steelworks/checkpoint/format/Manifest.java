@@ -92,7 +92,7 @@ public record Manifest(CheckpointFacts facts, List<BucketEntry> buckets, List<Pa
         for (int ordinal = 0; ordinal < buckets.size(); ordinal++) {
             Bucket bucket = buckets.get(ordinal).bucket();
             if (bucket.ordinal() != ordinal) {
-                throw new IllegalArgumentException("bucket " + bucket.ordinal() + " stands at place " + ordinal);
+                throw new IllegalArgumentException("bucket " + bucket.ordinal() + " is at position " + ordinal);
             }
             if (bucket.length() < 1 || bucket.length() > BucketPlan.MAX_ELEMENTS) {
                 throw new IllegalArgumentException("bucket " + ordinal + " has " + bucket.length()

@@ -49,7 +49,7 @@ public final class ManifestText {
         // one character per byte, whatever the bytes are
         String tail = cut < 0 ? "" : new String(bytes, cut, TAIL, StandardCharsets.ISO_8859_1);
         if (!tail.startsWith(CLOSING) || !tail.endsWith("\"}\n")) {
-            throw new FormatException(where + ": does not end in its checksum: cut short or damaged");
+            throw new FormatException(where + ": does not end in its checksum: truncated or damaged");
         }
         String said = tail.substring(CLOSING.length(), CLOSING.length() + 32);
         String found = Digest128.of(ByteBuffer.wrap(bytes, 0, cut)).hex();
@@ -122,7 +122,7 @@ public final class ManifestText {
         long format = whole(root, "format");
         if (format != Manifest.FORMAT) {
             throw new IllegalArgumentException(
-                    "format " + format + " is not read by this version, which knows format " + Manifest.FORMAT);
+                    "format " + format + " is not supported by this version, which reads format " + Manifest.FORMAT);
         }
         List<BucketEntry> buckets = new ArrayList<>();
         need(root, "buckets").forEach(row -> buckets.add(bucket(row)));
@@ -180,7 +180,7 @@ public final class ManifestText {
     private static String text(JsonNode node, String key) {
         JsonNode value = need(node, key);
         if (!value.isTextual()) {
-            throw new IllegalArgumentException("key " + key + " is " + value + ", a text is expected");
+            throw new IllegalArgumentException("key " + key + " is " + value + ", but a string is expected");
         }
         return value.asText();
     }
@@ -188,7 +188,8 @@ public final class ManifestText {
     private static long whole(JsonNode node, String key) {
         JsonNode value = node.isNumber() ? node : need(node, key);
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-            throw new IllegalArgumentException("key " + key + " is " + value + ", a whole number from 0 is expected");
+            throw new IllegalArgumentException(
+                    "key " + key + " is " + value + ", but a non-negative integer is expected");
         }
         return value.longValue();
     }

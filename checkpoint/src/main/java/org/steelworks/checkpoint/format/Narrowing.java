@@ -42,7 +42,8 @@ public final class Narrowing {
                 }
             }
             case F64, I64, I32, I16, I8, U8, BOOL ->
-                throw new IllegalArgumentException("type " + type + " does not hold weights: F32, BF16 or F16 is read");
+                throw new IllegalArgumentException(
+                        "type " + type + " does not hold weights: only F32, BF16 and F16 are supported");
         }
     }
 

@@ -140,7 +140,7 @@ public final class SafetensorsHeader {
         if (length < 2 || length > MAX_JSON_BYTES || length > fileBytes - LENGTH_BYTES) {
             throw new FormatException(
                     where + ": header length " + Long.toUnsignedString(length) + " does not fit a file of " + fileBytes
-                            + " bytes: not a safetensors file, or cut short; copy it again");
+                            + " bytes: not a safetensors file, or truncated; copy it again");
         }
         return (int) length;
     }
@@ -160,7 +160,7 @@ public final class SafetensorsHeader {
             throw new FormatException(e.getMessage(), e);
         }
         if (!root.isObject()) {
-            throw new FormatException(where + ": header is no JSON object: not a safetensors file");
+            throw new FormatException(where + ": header is not a JSON object: not a safetensors file");
         }
         List<Entry> entries = new ArrayList<>();
         Map<String, String> metadata = new LinkedHashMap<>();
@@ -185,7 +185,7 @@ public final class SafetensorsHeader {
         String at = where + ": tensor " + name;
         ElementType type = ElementType.find(node.path("dtype").asText());
         if (type == null) {
-            throw new FormatException(at + " has dtype " + node.path("dtype") + ", which is not read");
+            throw new FormatException(at + " has dtype " + node.path("dtype") + ", which is not supported");
         }
         JsonNode offsets = node.path("data_offsets");
         if (!offsets.isArray() || offsets.size() != 2 || !node.path("shape").isArray()) {
@@ -207,7 +207,7 @@ public final class SafetensorsHeader {
 
     private static long whole(JsonNode value, String at) {
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-            throw new FormatException(at + " has " + value + " where a whole number from 0 belongs");
+            throw new FormatException(at + " has " + value + " where a non-negative integer is expected");
         }
         return value.longValue();
     }
@@ -223,7 +223,7 @@ public final class SafetensorsHeader {
         }
         if (at != dataBytes) {
             throw new FormatException(where + ": tensors need " + at + " bytes of data, the file has " + dataBytes
-                    + ": cut short or damaged; copy it again");
+                    + ": truncated or damaged; copy it again");
         }
     }
 

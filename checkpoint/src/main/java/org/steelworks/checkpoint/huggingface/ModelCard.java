@@ -44,7 +44,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
         row(text, "parameters", ParameterTable.of(spec).elements());
         row(text, "layers", spec.layers());
         row(text, "hidden size", spec.hiddenSize());
-        row(text, "inner size", spec.feedForward().innerSize());
+        row(text, "intermediate size", spec.feedForward().innerSize());
         row(
                 text,
                 "attention heads / key-value heads",
@@ -55,7 +55,7 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
                 spec.feedForward().kind().key() + " with "
                         + spec.feedForward().mlp().key() + " experts");
         row(text, "vocabulary", spec.vocabSize());
-        row(text, "longest sequence", spec.maxPositionEmbeddings());
+        row(text, "context length", spec.maxPositionEmbeddings());
         row(text, "weights", HuggingFaceConfig.torchName(dtype));
     }
 

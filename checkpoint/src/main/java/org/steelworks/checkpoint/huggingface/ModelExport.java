@@ -108,7 +108,7 @@ public final class ModelExport {
         String temporary = name + ".tmp";
         if (store.exists(name)) {
             throw new FileAlreadyExistsException(
-                    folder + ": is there already; give a folder that does not exist, or remove it");
+                    folder + ": already exists; specify a folder that does not exist, or remove it");
         }
         ParameterTable table = ParameterTable.of(spec);
         store.delete(temporary);
@@ -195,7 +195,8 @@ public final class ModelExport {
         ModelSpec read = ModelImport.readSpec(folder);
         ModelSpec written = ModelFamilies.of(spec).exported(spec);
         if (!read.equals(written)) {
-            throw new FormatException(folder + ": config.json reads back as " + read + ", written was " + written);
+            throw new FormatException(
+                    folder + ": config.json reads back as " + read + ", but it was written as " + written);
         }
         ElementType type = ElementType.of(settings.dtype());
         Pieces pieces = new Pieces(type);
@@ -207,8 +208,8 @@ public final class ModelExport {
                     model.readRaw(parameter, first * type.bytes(), stored);
                     if (!stored.flip().equals(bytes)) {
                         throw new FormatException(folder + ": tensor " + parameter.name()
-                                + " reads back otherwise than it" + " was written, from element " + first
-                                + " on: the disk is at fault; export again");
+                                + " differs from what was written, starting at element " + first
+                                + ": the disk is faulty; export again");
                     }
                 });
             }
@@ -264,7 +265,8 @@ public final class ModelExport {
     private static byte[] resource(String name) throws IOException {
         try (InputStream in = ModelExport.class.getResourceAsStream("/export/" + name)) {
             if (in == null) {
-                throw new FormatException("resource export/" + name + " is missing from this build: build it again");
+                throw new FormatException(
+                        "resource export/" + name + " is missing from this build: rebuild Steelworks");
             }
             return in.readAllBytes();
         }

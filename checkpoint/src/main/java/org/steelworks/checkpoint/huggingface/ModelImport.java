@@ -136,7 +136,7 @@ public final class ModelImport implements WeightSource, Closeable {
         Place place = places.get(parameter.name());
         if (place == null || !place.tensor().shape().equals(parameter.shape())) {
             throw new FormatException(
-                    folder + ": tensor " + parameter.name() + " of shape " + parameter.shape() + " is not there");
+                    folder + ": tensor " + parameter.name() + " of shape " + parameter.shape() + " is missing");
         }
         return place;
     }
@@ -150,7 +150,7 @@ public final class ModelImport implements WeightSource, Closeable {
             add(openFile(ShardPlan.SINGLE), null);
         } else {
             throw new FormatException(folder + " holds neither " + ShardPlan.SINGLE + " nor " + ShardPlan.INDEX
-                    + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not read");
+                    + ": save the model with safe_serialization; pickled weights (.bin, .pth) are not supported");
         }
     }
 
@@ -180,8 +180,8 @@ public final class ModelImport implements WeightSource, Closeable {
             Map.Entry<String, JsonNode> entry = entries.next();
             String shard = entry.getValue().asText();
             if (!shard.matches("[\\w.-]+\\.safetensors")) {
-                throw new FormatException(file + ": tensor " + entry.getKey() + " is said to be in '" + shard
-                        + "', a file name in the same folder is expected");
+                throw new FormatException(file + ": tensor " + entry.getKey() + " is listed in '" + shard
+                        + "', but a file name in the same folder is expected");
             }
             byFile.computeIfAbsent(shard, name -> new TreeSet<>()).add(entry.getKey());
         }
@@ -198,8 +198,8 @@ public final class ModelImport implements WeightSource, Closeable {
             }
         }
         if (announced != null && !announced.equals(found)) {
-            throw new FormatException(file.name() + ": holds other tensors than " + ShardPlan.INDEX + " says: it has "
-                    + found + ", the index names " + announced);
+            throw new FormatException(file.name() + ": does not hold the tensors that " + ShardPlan.INDEX
+                    + " lists: it has " + found + ", the index names " + announced);
         }
     }
 
@@ -213,7 +213,8 @@ public final class ModelImport implements WeightSource, Closeable {
                 faults.add(parameter.name() + " has shape " + place.tensor().shape() + ", the model needs "
                         + parameter.shape());
             } else if (!isWeight(place.tensor().type())) {
-                faults.add(parameter.name() + " is " + place.tensor().type() + ", F32, BF16 or F16 is read");
+                faults.add(parameter.name() + " is " + place.tensor().type()
+                        + ", but only F32, BF16 and F16 are supported");
             }
         }
         for (String name : places.keySet()) {

@@ -155,7 +155,7 @@ public final class JsonLinesFile implements Closeable {
      */
     public void sync() throws IOException {
         if (syncFailed) {
-            throw new IOException(name + ": forcing it to the disk failed before: open the file again");
+            throw new IOException(name + ": an earlier sync to disk failed: open the file again");
         }
         long written = lines;
         syncFailed = true;

@@ -34,7 +34,7 @@ final class LineScan {
             take(piece.array(), piece.limit(), at, in.size());
         }
         if (line.size() > 0) {
-            cut = name + ": cut a torn last line of " + line.size() + " bytes behind line " + lines;
+            cut = name + ": cut a torn last line of " + line.size() + " bytes after line " + lines;
         }
     }
 
@@ -63,7 +63,7 @@ final class LineScan {
             if (nextLine != fileBytes) {
                 throw new FormatException(e.getMessage() + "; only a last line may be torn: the file is damaged", e);
             }
-            cut = name + ": cut a torn last line behind line " + lines + ": " + e.getMessage();
+            cut = name + ": cut a torn last line after line " + lines + ": " + e.getMessage();
             line.reset();
             return;
         }

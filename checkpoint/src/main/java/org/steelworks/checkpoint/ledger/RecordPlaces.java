@@ -61,7 +61,7 @@ final class RecordPlaces implements Closeable {
     private void begun(Chapter chapter, long number) {
         if (chapter.number() != chapter().number() + 1 || chapter.step() > lastStep) {
             throw new FormatException(name + ", line " + number + ": begins chapter " + chapter.number()
-                    + " behind step " + chapter.step() + ", but chapter "
+                    + " after step " + chapter.step() + ", but chapter "
                     + chapter().number() + " is at step " + lastStep
                     + ": the ledger is damaged");
         }

@@ -84,7 +84,7 @@ public final class StepLedgerFile implements Closeable {
      */
     public void begin(Chapter chapter) throws IOException {
         if (chapter.number() != chapter().number() + 1 || chapter.step() > lastStep()) {
-            throw new IllegalArgumentException(name + ": chapter " + chapter.number() + " cannot begin behind step "
+            throw new IllegalArgumentException(name + ": chapter " + chapter.number() + " cannot begin after step "
                     + chapter.step() + ": the ledger is in chapter " + chapter().number() + " at step " + lastStep());
         }
         lines.append(ChapterLine.write(chapter, lastStep()));

@@ -35,8 +35,8 @@ public final class StepLedgerReader implements Closeable {
     public static StepLedgerReader open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, StepLedgerFile.FILE);
         if (!store.exists(path)) {
-            throw new NoSuchFileException(
-                    store.describe(path) + ": there is no such file; give the folder of a run, the --dir of its train");
+            throw new NoSuchFileException(store.describe(path)
+                    + ": there is no such file; specify a run's folder (the --dir of steel train)");
         }
         RecordPlaces places = new RecordPlaces(store, path);
         LineScan scan = new LineScan(store.describe(path), places::scanned);

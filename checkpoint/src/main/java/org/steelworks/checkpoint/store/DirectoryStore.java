@@ -214,7 +214,7 @@ public final class DirectoryStore implements Store {
                 int count = read(out, at);
                 if (count < 0) {
                     throw new EOFException(name + ": ends at byte " + at + ", " + out.remaining()
-                            + " more bytes were expected: cut short");
+                            + " more bytes were expected: truncated");
                 }
                 at += count;
             }

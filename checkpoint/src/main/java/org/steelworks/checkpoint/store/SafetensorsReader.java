@@ -24,7 +24,7 @@ public final class SafetensorsReader implements Closeable {
         Store.Input in = store.open(path);
         try {
             if (in.size() < 10) {
-                throw new FormatException(name + ": " + in.size() + " bytes are no safetensors file");
+                throw new FormatException(name + ": " + in.size() + " bytes are too few for a safetensors file");
             }
             ByteBuffer first8 = ByteBuffer.allocate(8);
             in.read(0, first8);

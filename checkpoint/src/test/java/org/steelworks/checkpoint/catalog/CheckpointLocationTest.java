@@ -62,7 +62,7 @@ class CheckpointLocationTest {
         assertThat(found.passedOver())
                 .singleElement()
                 .asString()
-                .contains("step 20 was passed over")
+                .contains("step 20 was skipped")
                 .contains("v.4");
         assertThatThrownBy(() -> CheckpointLocation.find(run.resolve("checkpoints/step-00000020")))
                 .hasMessageContaining("damaged");
@@ -83,7 +83,7 @@ class CheckpointLocationTest {
 
         assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
         assertThat(found.passedOver())
-                .containsExactly("step 20 was passed over: chapter 2 began behind step 10 and superseded it");
+                .containsExactly("step 20 was skipped: chapter 2 began after step 10 and superseded it");
         assertThat(StepLedgerReader.chapter(new DirectoryStore(run), "")).isEqualTo(second);
     }
 
@@ -96,7 +96,7 @@ class CheckpointLocationTest {
                 .hasMessageContaining("holds no checkpoint");
         assertThatThrownBy(() -> CheckpointLocation.find(run.resolve("nowhere")))
                 .isInstanceOf(NoSuchFileException.class)
-                .hasMessageContaining("is no folder");
+                .hasMessageContaining("is not a folder");
     }
 
     @Test

@@ -162,7 +162,7 @@ class CheckpointPublisherTest {
     @Test
     void shouldCountTheSameCheckpointAsPublishedAndReplaceADamagedOne() throws IOException {
         save(store, 10, 3, TWO);
-        assertThat(save(store, 10, 3, TWO).notes()).anyMatch(note -> note.contains("was there already"));
+        assertThat(save(store, 10, 3, TWO).notes()).anyMatch(note -> note.contains("already existed"));
 
         store.truncate("step-00000010/buckets-node-1-w1.safetensors", 100);
         assertThat(save(store, 10, 3, TWO).notes()).anyMatch(note -> note.contains("damaged and is replaced"));
@@ -209,7 +209,7 @@ class CheckpointPublisherTest {
         store.rename("step-00000010", "step-00000090");
 
         assertThat(new CheckpointCatalog(store).list()).singleElement().satisfies(listing -> assertThat(listing.fault())
-                .contains("of step 10"));
+                .contains("for step 10"));
     }
 
     @Test

@@ -107,7 +107,7 @@ class ManifestTextTest {
         List<BucketEntry> swapped = new ArrayList<>(manifest.buckets());
         Collections.swap(swapped, 0, 1);
         assertThatThrownBy(() -> new Manifest(manifest.facts(), swapped, manifest.parameters()))
-                .hasMessageContaining("place 0");
+                .hasMessageContaining("position 0");
         assertThatThrownBy(
                         () -> new Manifest(manifest.facts(), manifest.buckets().subList(0, 2), manifest.parameters()))
                 .hasMessageContaining("parameters of");

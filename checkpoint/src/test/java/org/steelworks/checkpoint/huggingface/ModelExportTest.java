@@ -196,7 +196,7 @@ class ModelExportTest {
         CheckpointFolder checkpoint = checkpoint(store, null);
         Files.createDirectory(folder.resolve("taken"));
         assertThatThrownBy(() -> export(DType.F32, 1 << 20, null).export(checkpoint, folder.resolve("taken")))
-                .hasMessageContaining("is there already");
+                .hasMessageContaining("already exists");
 
         store.flipBit("step-00000020/buckets-a-w0.safetensors", 10_000);
         assertThatThrownBy(() -> export(DType.F32, 1 << 20, null).export(checkpoint, folder.resolve("out")))
@@ -240,7 +240,7 @@ class ModelExportTest {
 
             assertThatThrownBy(() ->
                             export(DType.F32, 1 << 20, null).export(source.spec(), shifting, folder.resolve("out")))
-                    .hasMessageContaining("model.norm.weight reads back otherwise");
+                    .hasMessageContaining("model.norm.weight differs from what was written");
         }
         assertThat(folder.resolve("out")).doesNotExist();
         assertThat(folder.resolve("out.tmp")).doesNotExist();

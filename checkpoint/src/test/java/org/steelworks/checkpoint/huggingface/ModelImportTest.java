@@ -188,7 +188,8 @@ class ModelImportTest {
             }
         }
 
-        assertThatThrownBy(() -> ModelImport.open(model)).hasMessageContaining("is I8, F32, BF16 or F16 is read");
+        assertThatThrownBy(() -> ModelImport.open(model))
+                .hasMessageContaining("is I8, but only F32, BF16 and F16 are supported");
     }
 
     @Test

@@ -124,7 +124,7 @@ class StepLedgerFileTest {
             store.truncate(FILE, whole.length - cut);
             try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
                 assertThat(ledger.lastStep()).isEqualTo(4);
-                assertThat(ledger.cut()).contains("torn last line").contains("behind line 4");
+                assertThat(ledger.cut()).contains("torn last line").contains("after line 4");
                 fill(ledger, 5, 5);
             }
             assertThat(store.bytes(FILE)).isEqualTo(whole);

@@ -84,13 +84,13 @@ public record Comparison(
 
     private static JsonNode line(Path file, Pair.Place place) throws IOException {
         if (!Files.isRegularFile(file)) {
-            throw new NoSuchFileException(file + ": was removed, and the answers with it; evaluate again");
+            throw new NoSuchFileException(file + ": was removed, so its answers are gone; evaluate again");
         }
         ByteBuffer bytes = ByteBuffer.allocate(place.length());
         try (FileChannel channel = FileChannel.open(file)) {
             while (bytes.hasRemaining()) {
                 if (channel.read(bytes, place.at() + bytes.position()) < 0) {
-                    throw new InvalidTaskData(file + ": is shorter than a moment ago; compare again");
+                    throw new InvalidTaskData(file + ": became shorter while it was read; compare again");
                 }
             }
         }

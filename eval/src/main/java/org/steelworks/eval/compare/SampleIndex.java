@@ -48,7 +48,7 @@ final class SampleIndex {
             }
             if (parser.currentToken() != null) {
                 throw new InvalidTaskData(file + ", line " + (index.samples.size() + 1)
-                        + ": is no JSON object; this file was not written by steel eval");
+                        + ": is not a JSON object; this file was not written by steel eval");
             }
         } catch (StreamConstraintsException e) {
             throw damaged(file, e);
@@ -65,7 +65,7 @@ final class SampleIndex {
     private static InvalidTaskData damaged(Path file, JsonProcessingException e) {
         return new InvalidTaskData(
                 file + JsonPlace.of(e) + ": is damaged (" + e.getOriginalMessage()
-                        + "); evaluate again, or take an earlier file of results",
+                        + "); evaluate again, or use an earlier results file",
                 e);
     }
 
@@ -103,7 +103,7 @@ final class SampleIndex {
         }
         if (question == null) {
             throw new InvalidTaskData(file + ", line " + (samples.size() + 1)
-                    + ": has no doc_hash, which says what question it is; this file was not written by steel eval");
+                    + ": has no doc_hash, which identifies the question; this file was not written by steel eval");
         }
         int length = (int) (parser.currentLocation().getByteOffset() - at);
         // some exams ask a question twice

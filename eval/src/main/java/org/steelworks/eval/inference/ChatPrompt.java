@@ -65,9 +65,9 @@ public final class ChatPrompt {
             if (special.containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
                 return chatMl(tokenizer, ChatTemplate.STEEL, special);
             }
-            throw new InvalidTokenizer(tokenizer + " has no chat template: the model continues texts and holds no"
-                    + " conversations; give it a whole text without --chat, or put the template of its maker into"
-                    + " chat_template.jinja");
+            throw new InvalidTokenizer(tokenizer
+                    + " has no chat template: the model completes text and cannot chat; pass a plain prompt without"
+                    + " --chat, or put the model's chat template into chat_template.jinja");
         }
         OwnTemplate own = read(text.get());
         Optional<ChatTemplate> known = ChatMlRule.decide(own);
@@ -87,9 +87,9 @@ public final class ChatPrompt {
         try {
             return OwnTemplate.of(text.text(), text.tokens());
         } catch (UnknownConstruct e) {
-            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
-                    + ", which is not known; write the whole prompt in the model's own format and give it without"
-                    + " --chat");
+            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run because " + e.getMessage()
+                    + ", which is not supported; write the whole prompt in the model's own format and give"
+                    + " it without --chat");
         }
     }
 
@@ -117,8 +117,8 @@ public final class ChatPrompt {
                                     : tokenizer.encode(piece.text())))
                     .toArray();
         } catch (UnknownConstruct e) {
-            throw new RefusedConversation("the model's chat template cannot write this conversation: " + e.getMessage()
-                    + ", which is not known");
+            throw new RefusedConversation("the model's chat template cannot render this conversation: " + e.getMessage()
+                    + ", which is not supported");
         }
     }
 

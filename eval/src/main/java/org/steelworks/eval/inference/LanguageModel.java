@@ -235,7 +235,7 @@ public final class LanguageModel implements AutoCloseable {
      * @throws IOException where none was given and none lies with the model
      */
     public Tokenizer tokenizer() throws IOException {
-        return tokenizer.orElseThrow(() -> new IOException("no tokenizer lies with the model " + name
+        return tokenizer.orElseThrow(() -> new IOException("no tokenizer was found for the model " + name
                 + " (tokenizer.json, or vocab.json and merges.txt): give its folder with --tokenizer"));
     }
 
@@ -306,7 +306,7 @@ public final class LanguageModel implements AutoCloseable {
      */
     public SharedGenerator share(SharedGenerator.Limits limits) {
         BatchGenerator generator = onDevice(
-                "begin to write",
+                "start generating",
                 () -> new BatchGenerator(loaded.decoder(), loaded.views(), limits.rows(), limits.remembered()));
         return new SharedGenerator(
                 spec,

@@ -64,7 +64,7 @@ public final class ModelFolder implements Closeable {
     public static ModelFolder open(Path path) throws IOException {
         if (!Files.exists(path)) {
             throw new NoSuchFileException(
-                    path + ": there is no such folder; give a Hugging Face model folder, a checkpoint"
+                    path + ": there is no such folder; specify a Hugging Face model folder, a checkpoint"
                             + " or a run's folder");
         }
         if (!Files.isDirectory(path)) {
@@ -136,9 +136,9 @@ public final class ModelFolder implements Closeable {
 
     void checkTokenizer(Tokenizer words) throws IOException {
         if (words.largestId() >= spec.vocabSize()) {
-            throw new IOException(words + " gives ids up to " + words.largestId() + ", but the model " + name
+            throw new IOException(words + " has ids up to " + words.largestId() + ", but the model " + name
                     + " has vocab_size " + spec.vocabSize()
-                    + ": they do not belong together; give the model's own tokenizer with --tokenizer");
+                    + ": they do not match; specify the model's own tokenizer with --tokenizer");
         }
         if (tokenizerDigest != null && !words.hasDigest(tokenizerDigest)) {
             throw new IOException(words + " has digest " + words.digest() + ", the model " + name + " was trained with "

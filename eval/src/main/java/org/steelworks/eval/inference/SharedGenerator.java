@@ -106,7 +106,7 @@ public final class SharedGenerator implements AutoCloseable {
                 throw new RejectedExecutionException("the model is being closed");
             }
             if (waiting.size() >= limits.waiting) {
-                throw new RejectedExecutionException(waiting.size() + " texts wait already");
+                throw new RejectedExecutionException(waiting.size() + " sequences are already queued");
             }
             waiting.add(new Wanted(prompt, request, listener, cancelled, bytes));
             notifyAll();
@@ -123,7 +123,7 @@ public final class SharedGenerator implements AutoCloseable {
         try {
             wanted.listener.onFailure(cause);
         } catch (RuntimeException e) {
-            LOG.warn("a text failed, and so did its listener", e);
+            LOG.warn("a sequence failed, and its listener failed too", e);
         }
     }
 
@@ -143,7 +143,7 @@ public final class SharedGenerator implements AutoCloseable {
                     generator.advance();
                 });
             } catch (RuntimeException | Error e) {
-                LOG.warn("a round of writing failed, and all texts with it", e);
+                LOG.warn("a generation step failed, so all active sequences failed", e);
                 giveUp(toBegin, e);
             }
         }
@@ -151,12 +151,12 @@ public final class SharedGenerator implements AutoCloseable {
 
     /** Ends all texts: after a failure that belongs to none of them, nobody may wait for what does not come. */
     private void giveUp(Collection<Wanted> notBegun, Throwable cause) {
-        IllegalStateException told = new IllegalStateException("the model cannot write now: " + cause, cause);
+        IllegalStateException told = new IllegalStateException("the model cannot generate now: " + cause, cause);
         notBegun.forEach(wanted -> new Followed(wanted).onFailure(told));
         try {
-            device.run("end all texts", BatchGenerator::close);
+            device.run("end all sequences", BatchGenerator::close);
         } catch (RuntimeException | Error e) {
-            LOG.error("the model's device does not answer any more; start the program again", e);
+            LOG.error("the model's device no longer responds; restart the program", e);
             synchronized (this) {
                 closed = true;
             }
@@ -227,7 +227,7 @@ public final class SharedGenerator implements AutoCloseable {
                 interrupted = true;
             }
         }
-        device.run("end all texts", BatchGenerator::close);
+        device.run("end all sequences", BatchGenerator::close);
         if (interrupted) {
             Thread.currentThread().interrupt();
         }

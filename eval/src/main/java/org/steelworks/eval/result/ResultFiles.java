@@ -34,7 +34,7 @@ public record ResultFiles(Path results) {
         }
         if (!Files.isDirectory(path)) {
             throw new NoSuchFileException(
-                    path + ": there is no such folder; give the one that steel eval --out wrote to");
+                    path + ": there is no such folder; specify the one that steel eval --out wrote to");
         }
         List<Path> found = in(path);
         if (found.isEmpty()) {

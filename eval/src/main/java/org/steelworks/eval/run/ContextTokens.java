@@ -21,9 +21,9 @@ record ContextTokens(int[] context, List<int[]> continuations) {
         for (String continuation : continuations) {
             int[] whole = words.encodePrompt(text + continuation);
             if (whole.length <= ids.length) {
-                throw new IOException(words + " writes '" + continuation + "' together with the end of the question, '"
+                throw new IOException(words + " merges '" + continuation + "' with the end of the question, '"
                         + context.substring(context.lastIndexOf('\n') + 1)
-                        + "', so lm-eval's way of asking gives it no probability; take --style original");
+                        + "', so the lm-eval style cannot score it; use --style original");
             }
             rests.add(Arrays.copyOfRange(whole, ids.length, whole.length));
         }

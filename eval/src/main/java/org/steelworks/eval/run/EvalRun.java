@@ -94,7 +94,7 @@ public final class EvalRun {
             throws IOException {
         if (!Files.isDirectory(spec.data())) {
             throw new NoSuchFileException(
-                    spec.data() + ": there is no such folder; give the folder of the evaluation's data with --data");
+                    spec.data() + ": there is no such folder; specify the folder of the evaluation's data with --data");
         }
         EvalSpec whole = spec.promptMappers() == null ? spec.withPromptMappers(mappersOfData(spec)) : spec;
         return new EvalRun(whole, listener, cancelled, clock);
@@ -233,7 +233,7 @@ public final class EvalRun {
         List<String> notes = notes(model, parts.values());
         shortened.note().ifPresent(notes::add);
         for (Map.Entry<String, ObjectNode> answers : Submission.of(samples).entrySet()) {
-            notes.add("the right answers of " + answers.getKey() + " are secret, so it has no score here; hand in "
+            notes.add("the correct answers of " + answers.getKey() + " are not public, so it has no score here; submit "
                     + writer.handIn(answers.getKey(), answers.getValue()));
         }
         double seconds = (clock.millis() - began) / 1000.0;
@@ -245,16 +245,16 @@ public final class EvalRun {
     private List<String> notes(LanguageModel model, Collection<ExamPart> parts) {
         List<String> notes = new ArrayList<>(model.notes());
         if (!spec.promptMappers().isEmpty()) {
-            notes.add("prompts pass the cleaning operators " + String.join(", ", spec.promptMappers()));
+            notes.add("prompts are processed by the cleaning operators " + String.join(", ", spec.promptMappers()));
         }
         for (ExamPart part : parts) {
             if (part.exam().categoriesOf(part.subject()).isEmpty()) {
-                notes.add(part.subject() + " is no subject of "
+                notes.add(part.subject() + " is not a subject of "
                         + part.exam().key().toUpperCase(Locale.ROOT)
                         + (spec.asking().byLetters(part.exam()).isPresent()
                                 ? ": prompts call it '" + part.exam().nameOf(part.subject()) + "', and its"
                                 : ": its")
-                        + " score counts for " + part.group() + ", but for no category");
+                        + " score counts for " + part.group() + ", but not for any category");
             }
         }
         return notes;

@@ -51,8 +51,8 @@ public record EvalSpec(
             if (asking.style() == Style.LM_EVAL
                     && task != EvalTask.PERPLEXITY
                     && ChoiceExam.of(task).isEmpty()) {
-                throw new IllegalArgumentException("lm-eval's way of asking " + task.key()
-                        + " is not there: evaluate it by itself, in the style " + Style.ORIGINAL.key());
+                throw new IllegalArgumentException("the lm-eval style is not available for " + task.key()
+                        + ": evaluate it separately, in the style " + Style.ORIGINAL.key());
             }
             ChoiceExam.of(task).ifPresent(asking::byLetters);
         }

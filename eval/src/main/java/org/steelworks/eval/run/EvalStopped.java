@@ -6,6 +6,6 @@ public final class EvalStopped extends RuntimeException {
 
     EvalStopped(long done, long total) {
         super("the evaluation was stopped after " + done + " of " + total
-                + " samples; the same command goes on from there");
+                + " samples; run the same command to resume it");
     }
 }

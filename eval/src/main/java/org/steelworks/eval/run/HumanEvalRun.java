@@ -61,8 +61,10 @@ final class HumanEvalRun {
             }
         }
         if (!failed.isEmpty()) {
-            throw new IOException("the data's own solutions do not pass on this machine, so no model is asked: "
-                    + String.join(", ", failed) + "; fetch the data again, or try when the machine has less to do");
+            throw new IOException(
+                    "the data set's reference solutions do not pass on this machine, so the model is not evaluated: "
+                            + String.join(", ", failed)
+                            + "; fetch the data again, or retry when the machine is less busy");
         }
     }
 

@@ -78,9 +78,9 @@ final class LetterPrompts {
         ChoiceItem empty = item.without(item.questionLength()).withOptionsOf(0);
         if (!fits(empty)) {
             throw new IOException(item.source() + ": without question and options the prompt has "
-                    + ids(task.question(empty)).length + " tokens, the model " + model.name() + " reads at most "
+                    + ids(task.question(empty)).length + " tokens, but the model " + model.name() + " accepts at most "
                     + longest + " because of its " + model.spec().maxPositionsKey()
-                    + "; use a model with longer sequences");
+                    + "; use a model with a longer context");
         }
     }
 

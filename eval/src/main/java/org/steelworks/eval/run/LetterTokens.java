@@ -50,7 +50,7 @@ final class LetterTokens {
                 return all[ids.length];
             }
         }
-        throw new IOException(words + " has no token that writes the letter " + letter + " behind '"
+        throw new IOException(words + " has no token for the letter " + letter + " after '"
                 + prompt.substring(prompt.lastIndexOf('\n') + 1)
                 + "'; multiple choice needs one token per letter: use another tokenizer, or another task");
     }

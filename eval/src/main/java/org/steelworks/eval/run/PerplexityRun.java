@@ -53,8 +53,8 @@ final class PerplexityRun implements TaskRun {
         ShardIndex index = ShardIndex.read(folder);
         int length = index.blockLength() - 1;
         if (length > model.spec().maxPositions()) {
-            throw new InvalidShard(folder + ": its blocks are sequences of " + length + " tokens, the model "
-                    + model.name() + " reads at most " + model.spec().maxPositions()
+            throw new InvalidShard(folder + ": its blocks are sequences of " + length + " tokens, but the model "
+                    + model.name() + " accepts at most " + model.spec().maxPositions()
                     + ", its " + model.spec().maxPositionsKey() + "; pack with a smaller --block");
         }
         if (model.hasTokenizer() && !model.tokenizer().hasDigest(index.tokenizerDigest())) {

@@ -37,7 +37,7 @@ final class PromptMappers {
                                 return mapper;
                             }
                             throw new IllegalArgumentException(
-                                    operator.name() + " rewrites no text, so it cannot be a prompt mapper");
+                                    operator.name() + " does not rewrite text, so it cannot be a prompt mapper");
                         })
                         .toList());
     }

@@ -23,12 +23,13 @@ public record PromptOptions(
 
     public PromptOptions {
         if (chat && letters) {
-            throw new IllegalArgumentException("an exam is asked in a chat or by letters: take one of the two");
+            throw new IllegalArgumentException(
+                    "a benchmark is evaluated either in a chat or by letter probabilities: choose one");
         }
         if (style == Style.LM_EVAL && (chat || reasoned)) {
             throw new IllegalArgumentException(
-                    "lm-eval asks by letters, not in a chat and not for reasons: take the style "
-                            + Style.ORIGINAL.key());
+                    "the lm-eval style scores letter probabilities and supports neither chat nor"
+                            + " reasoning: use the style " + Style.ORIGINAL.key());
         }
     }
 
@@ -43,8 +44,9 @@ public record PromptOptions(
             return Optional.empty();
         }
         return Optional.of(LetterTask.of(exam, style)
-                .orElseThrow(() -> new IllegalArgumentException(exam.key() + " is asked by letters in the style "
-                        + Style.LM_EVAL.key() + " only, otherwise in a chat")));
+                .orElseThrow(() ->
+                        new IllegalArgumentException(exam.key() + " is scored by letter probabilities in the style "
+                                + Style.LM_EVAL.key() + " only, otherwise in a chat")));
     }
 
     /** What an exam's folder has to have. */

@@ -67,7 +67,7 @@ public final class RescoreRun {
             String name = task.getKey();
             Optional<ExamPart> part = part(name, task.getValue().path("split").asText());
             if (part.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
-                notes.add(name + " is left out: its answers are no texts that could be scored again");
+                notes.add(name + " is skipped: it has no generated answers to rescore");
                 continue;
             }
             List<ObjectNode> lines = lines(name);
@@ -84,8 +84,9 @@ public final class RescoreRun {
             part.ifPresent(of -> parts.put(score, of));
         }
         if (scores.isEmpty()) {
-            throw new InvalidTaskData(results + ": holds no task whose answers are texts, so there is nothing to score"
-                    + " again; steel eval asks in a chat with --tasks ceval,mmlu,gsm8k,humaneval or --chat");
+            throw new InvalidTaskData(results
+                    + ": holds no task with generated answers, so there is nothing to rescore; steel eval generates"
+                    + " answers with --tasks ceval,mmlu,gsm8k,humaneval or --chat");
         }
         return publish(clock, began, samples, settings, scores, ExamGroups.of(parts), notes);
     }
@@ -130,7 +131,7 @@ public final class RescoreRun {
         Path file = files.samples(task);
         if (!Files.isRegularFile(file)) {
             throw new NoSuchFileException(
-                    file + ": is missing, and " + results.getFileName() + " names its task; the two belong together");
+                    file + ": is missing, and " + results.getFileName() + " names its task; both files are needed");
         }
         List<ObjectNode> lines = new ArrayList<>();
         for (String line : Files.readAllLines(file)) {

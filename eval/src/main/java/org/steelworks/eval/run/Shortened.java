@@ -46,8 +46,9 @@ record Shortened(long examples, long descriptions, long questions) {
         return equals(NONE)
                 ? Optional.empty()
                 : Optional.of("some questions are too long for the model: " + examples + " had fewer examples, "
-                        + descriptions + " no line that names the subject, and " + questions
-                        + " lost their beginning; the samples files say which (" + EXAMPLES + ", " + DESCRIPTION + ", "
+                        + descriptions + " had no subject line, and " + questions
+                        + " were truncated at the start; the samples files say which (" + EXAMPLES + ", " + DESCRIPTION
+                        + ", "
                         + QUESTION + ", " + OPTIONS + ")");
     }
 }

@@ -67,10 +67,10 @@ final class WrittenAnswer {
         Question cut = question(
                 core, LeastCut.of(characters, least -> question(core, least, asked).ids.length <= most), asked);
         if (cut.ids.length > longest - 1) {
-            throw new IOException("the model " + model.name() + " reads " + longest
+            throw new IOException("the model " + model.name() + " accepts " + longest
                     + " tokens because of its " + model.spec().maxPositionsKey()
-                    + ", and what surrounds a question has "
-                    + cut.ids.length + " alone: take a model with longer sequences");
+                    + ", but the prompt without the question already has "
+                    + cut.ids.length + ": use a model with a longer context");
         }
         return cut;
     }

@@ -85,15 +85,15 @@ public final class PythonSandbox {
         }
         if (!verdict.passed()) {
             throw new IOException(
-                    "programs that a model writes are not run, because the cage that bubblewrap makes here"
-                            + " has a hole: " + verdict.text() + "; run the evaluation on another machine");
+                    "generated programs are not run, because the bubblewrap sandbox on this machine failed"
+                            + " its isolation check: " + verdict.text() + "; run the evaluation on another machine");
         }
         return sandbox;
     }
 
     private static IOException missing(String name) {
-        return new IOException("programs that a model writes run in a cage, which needs " + name
-                + ", and that is not on this machine. Type:  apt-get update && apt-get install -y " + name);
+        return new IOException("generated programs run in a sandbox, which needs " + name
+                + ", and that is not installed. Run:  apt-get update && apt-get install -y " + name);
     }
 
     private static List<String> command(Path bubblewrap) throws IOException {
@@ -133,7 +133,7 @@ public final class PythonSandbox {
     private static String runner() throws IOException {
         try (InputStream in = PythonSandbox.class.getResourceAsStream("/eval/run_program.py")) {
             if (in == null) {
-                throw new IllegalStateException("run_program.py is missing from this build: build it again");
+                throw new IllegalStateException("run_program.py is missing from this build: rebuild Steelworks");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
@@ -187,7 +187,7 @@ public final class PythonSandbox {
             // the program has no way to write there
             String trouble = new String(err.readNBytes(ANSWER), StandardCharsets.UTF_8).strip();
             if (!trouble.isEmpty()) {
-                throw new IOException("the cage for programs that a model writes cannot be made: " + trouble);
+                throw new IOException("the sandbox for generated programs cannot be created: " + trouble);
             }
             return new Verdict(
                     answer.length == 0

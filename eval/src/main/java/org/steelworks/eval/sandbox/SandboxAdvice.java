@@ -37,7 +37,7 @@ final class SandboxAdvice {
                 .filter(setting ->
                         value(kernel.resolve(setting.name.replace('.', '/'))).equals(Integer.toString(setting.forbids)))
                 .findFirst()
-                .map(setting -> "user namespaces are not allowed on this machine. Type as root:  sysctl -w "
+                .map(setting -> "user namespaces are not allowed on this machine. Run as root:  sysctl -w "
                         + setting.name + "=" + setting.allows)
                 .orElse(CONTAINER);
     }

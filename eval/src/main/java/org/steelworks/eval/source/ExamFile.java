@@ -40,7 +40,7 @@ final class ExamFile {
         String text = text(file);
         List<ChoiceItem> items = file.toString().contains(".jsonl") ? lines(file, text) : table(file, text);
         if (items.isEmpty()) {
-            throw new InvalidTaskData(file + ": holds no question; take the file out, or fetch it again");
+            throw new InvalidTaskData(file + ": holds no question; remove the file, or fetch it again");
         }
         boolean none = items.stream().noneMatch(ChoiceItem::answered);
         for (ChoiceItem item : items) {
@@ -168,7 +168,7 @@ final class ExamFile {
         try {
             return JSON.readTree(line);
         } catch (JsonProcessingException e) {
-            throw new InvalidTaskData(where + ": is no JSON (" + e.getOriginalMessage() + ")", e);
+            throw new InvalidTaskData(where + ": is not valid JSON (" + e.getOriginalMessage() + ")", e);
         }
     }
 

@@ -44,8 +44,8 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
         Map<String, Path> files = files(folder, wanted.part());
         if (files.isEmpty()) {
             String part = wanted.part();
-            throw new NoSuchFileException(folder + ": holds no file of a subject; " + exam.key() + " has " + part
-                    + "/SUBJECT.csv or " + part + "/SUBJECT_" + part + ".csv, give the folder above " + part);
+            throw new NoSuchFileException(folder + ": holds no subject file; " + exam.key() + " has " + part
+                    + "/SUBJECT.csv or " + part + "/SUBJECT_" + part + ".csv; specify the parent folder of " + part);
         }
         List<String> missing = exam.subjects().stream()
                 .filter(subject -> !files.containsKey(subject))
@@ -54,7 +54,7 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
         if (known && !missing.isEmpty() && !wanted.partial()) {
             throw new NoSuchFileException(folder + ": " + missing.size() + " of "
                     + exam.subjects().size() + " subjects of " + exam.key() + " are missing, such as " + missing.get(0)
-                    + "; add them, or take --partial for a score of those that are there");
+                    + "; add them, or use --partial to score the available subjects");
         }
         Map<String, Path> examples = wanted.examples() == 0 ? Map.of() : files(folder, EXAMPLES);
         Map<String, Subject> subjects = new TreeMap<>();
@@ -98,7 +98,8 @@ public record ExamFolder(ChoiceExam exam, String part, Map<String, Subject> subj
         if (file == null) {
             throw new NoSuchFileException(folder.resolve(EXAMPLES).resolve(subject + ".csv")
                     + ": there is no such file; " + count
-                    + " worked examples were asked for and are read from there; use --few-shot 0, or add the file");
+                    + " few-shot examples were requested and are read from that file; use --few-shot 0,"
+                    + " or add the file");
         }
         List<ChoiceItem> items = ExamFile.read(file, false);
         if (items.size() < count) {

@@ -37,7 +37,7 @@ public final class Gsm8kFile {
         List<Problem> all = read(file(folder, "train"));
         if (all.size() < count) {
             throw new InvalidTaskData(folder + ": train.jsonl holds " + all.size() + " examples, " + count
-                    + " were asked for; take --few-shot " + all.size() + " or less");
+                    + " were asked for; use --few-shot " + all.size() + " or less");
         }
         return all.subList(0, count);
     }
@@ -49,9 +49,9 @@ public final class Gsm8kFile {
                 return file;
             }
         }
-        throw new NoSuchFileException(
-                folder.resolve(name + ".jsonl") + ": there is no such file, and none packed by gzip;"
-                        + " GSM8K has test.jsonl with the problems and train.jsonl with the examples of --few-shot");
+        throw new NoSuchFileException(folder.resolve(name + ".jsonl")
+                + ": there is no such file, with or without .gz; GSM8K has test.jsonl with the problems and"
+                + " train.jsonl with the examples of --few-shot");
     }
 
     private static List<Problem> read(Path file) throws IOException {

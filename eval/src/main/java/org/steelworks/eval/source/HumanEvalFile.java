@@ -20,10 +20,9 @@ public final class HumanEvalFile {
         Path file = List.of(folder.resolve(NAME), folder.resolve(NAME + ".gz")).stream()
                 .filter(Files::isRegularFile)
                 .findFirst()
-                .orElseThrow(
-                        () -> new NoSuchFileException(
-                                folder.resolve(NAME)
-                                        + ": there is no such file, and none packed by gzip; it is in the folder data of openai/human-eval"));
+                .orElseThrow(() -> new NoSuchFileException(
+                        folder.resolve(NAME) + ": there is no such file, with or without .gz; it is in the folder"
+                                + " data of openai/human-eval"));
         List<CodeProblem> problems = new ArrayList<>();
         int number = 0;
         for (String line : ExamFile.text(file).lines().toList()) {

@@ -32,7 +32,7 @@ public final class PromptsFile {
         }
         if (!names.isArray() || mappers.contains("")) {
             throw new InvalidTaskData(file + ": key " + MAPPERS + " is " + names
-                    + ", a list of operators' names is expected; use [] for prompts as they are");
+                    + ", but a list of operator names is expected; use [] to leave prompts unchanged");
         }
         return mappers;
     }

@@ -140,7 +140,8 @@ public enum ChoiceExam {
     private static Map<String, Subject> load(String resource) {
         try (InputStream in = ChoiceExam.class.getResourceAsStream(resource)) {
             if (in == null) {
-                throw new IllegalStateException("resource " + resource + " is missing from this build: build it again");
+                throw new IllegalStateException(
+                        "resource " + resource + " is missing from this build: rebuild Steelworks");
             }
             Map<String, Subject> subjects = new LinkedHashMap<>();
             for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8)

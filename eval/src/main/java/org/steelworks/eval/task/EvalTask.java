@@ -41,6 +41,6 @@ public enum EvalTask {
             }
         }
         String all = Arrays.stream(values()).map(EvalTask::key).collect(Collectors.joining(", "));
-        throw new IllegalArgumentException("there is no task '" + name + "'; supported are " + all);
+        throw new IllegalArgumentException("there is no task '" + name + "'; the supported tasks are " + all);
     }
 }

@@ -182,7 +182,7 @@ class ComparisonTest {
         Files.write(other.samples("exam"), List.of(lines.get(0), "{\"acc\":1}"));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: has no doc_hash");
         Files.write(other.samples("exam"), List.of(lines.get(0), "[1]"));
-        assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: is no JSON object");
+        assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: is not a JSON object");
     }
 
     @Test

@@ -97,8 +97,8 @@ class ChatPromptTest {
         assertThatThrownBy(() -> prompt("{% for m in messages %}\n{% include 'other' %}{% endfor %}"))
                 .isInstanceOf(InvalidTokenizer.class)
                 .hasMessageStartingWith(
-                        folder.resolve("chat_template.jinja") + ": this chat template cannot be run, for"
-                                + " line 2 has the statement {% include %}, which is not known; ");
+                        folder.resolve("chat_template.jinja") + ": this chat template cannot be run because"
+                                + " line 2 has the statement {% include %}, which is not supported; ");
     }
 
     @Test

@@ -58,7 +58,7 @@ class ContextTokensTest {
         Path place = SpacedTokenizer.write(folder, List.of("A", "\u2581", ":", ":A"));
         try (Tokenizer words = Tokenizer.open(place)) {
             assertThatThrownBy(() -> ContextTokens.of(":", List.of("A"), words))
-                    .hasMessageContaining("writes 'A' together with the end of the question, ':'");
+                    .hasMessageContaining("merges 'A' with the end of the question, ':'");
         }
     }
 }

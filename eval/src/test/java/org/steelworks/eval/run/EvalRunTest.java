@@ -184,7 +184,7 @@ class EvalRunTest {
 
         assertThat(report.tasks()).extracting(TaskScore::name).containsExactly("cmmlu_alchemy", "cmmlu_arts");
         assertThat(report.groups()).extracting(TaskScore.Group::name).containsExactly("cmmlu", "cmmlu_humanities");
-        assertThat(report.notes()).singleElement().asString().contains("alchemy is no subject of CMMLU");
+        assertThat(report.notes()).singleElement().asString().contains("alchemy is not a subject of CMMLU");
         assertThat(lines(report.samples().get(0)).get(0).path("arguments").toString())
                 .contains("以下是关于alchemy的单项选择题");
     }
@@ -301,7 +301,7 @@ class EvalRunTest {
         assertThat(report.notes())
                 .singleElement()
                 .asString()
-                .contains("2 had fewer examples, 2 no line that names the subject, and 1 lost their beginning");
+                .contains("2 had fewer examples, 2 had no subject line, and 1 were truncated at the start");
     }
 
     @Test

@@ -159,6 +159,6 @@ class HumanEvalRunTest {
         Files.writeString(data.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,火,1,2,3,4,B\n");
         EvalRun.run(EvalSpec.of(model, List.of(EvalTask.CMMLU), data, folder.resolve("letters")), EvalListener.NONE);
         assertThatThrownBy(() -> RescoreRun.run(folder.resolve("letters")))
-                .hasMessageContaining("no task whose answers are texts");
+                .hasMessageContaining("no task with generated answers");
     }
 }

@@ -128,9 +128,9 @@ class LetterExamRunTest {
             assertThat(report.tasks()).allMatch(task -> !task.metrics().containsKey("acc"));
             String name = letters ? "ceval_test" : "ceval_chat_test";
             String note = report.notes().get(report.notes().size() - 1);
-            assertThat(note).contains("the right answers of " + name + " are secret");
-            JsonNode answers = JSON.readTree(
-                    Path.of(note.substring(note.indexOf("hand in ") + 8)).toFile());
+            assertThat(note).contains("the correct answers of " + name + " are not public");
+            JsonNode answers = JSON.readTree(Path.of(note.substring(note.indexOf("submit ") + "submit ".length()))
+                    .toFile());
             assertThat(answers.path("law")).hasSize(2);
             assertThat(answers.path("logic")).hasSize(1);
             assertThat(answers.path("law").path("1").asText())

@@ -201,7 +201,7 @@ class PythonSandboxTest {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThatThrownBy(() -> PythonSandbox.open(folder.toString()))
-                .hasMessageContaining("cannot be made: bwrap: No permissions; ");
+                .hasMessageContaining("cannot be created: bwrap: No permissions; ");
     }
 
     @Test

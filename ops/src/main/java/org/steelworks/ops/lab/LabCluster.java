@@ -308,7 +308,7 @@ public final class LabCluster implements AutoCloseable {
             throw new IOException("there is no machine " + machine + "; the lab has 1 to " + nodes.size());
         }
         if (controlNodes == 1 && machine == 1 && inside.containsKey(1)) {
-            throw new IOException("machine 1 has the dashboard that you look at: take another one");
+            throw new IOException("machine 1 serves the dashboard: choose another machine");
         }
     }
 

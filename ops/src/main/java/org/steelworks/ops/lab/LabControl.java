@@ -87,7 +87,7 @@ public final class LabControl implements AutoCloseable {
 
     private String answer(String[] words) {
         if (words.length < 2 || words.length > 3 || !words[1].matches("\\d{1,9}")) {
-            return "a word and the number of a machine are expected";
+            return "an action and a machine number are expected";
         }
         try {
             return DONE + act(words[0], Integer.parseInt(words[1]), words.length == 3 ? words[2] : "");
@@ -108,7 +108,7 @@ public final class LabControl implements AutoCloseable {
             case "add" -> {
                 return "machine " + cluster.add() + " starts";
             }
-            default -> throw new IOException("'" + what + "' is nothing that a lab does");
+            default -> throw new IOException("'" + what + "' is not a lab action");
         }
         return "";
     }

@@ -23,8 +23,7 @@ public record LinkRate(long bitsPerSecond) {
                         * UNITS.get(form.group(2).toLowerCase(Locale.ROOT)))
                 : 0;
         if (rate == 0) {
-            throw new IllegalArgumentException(
-                    "'" + text + "' is no rate of a network; write it like 10Gbit or 400Mbit");
+            throw new IllegalArgumentException("'" + text + "' is not a network rate; write it like 10Gbit or 400Mbit");
         }
         return new LinkRate(rate);
     }

@@ -54,7 +54,7 @@ public final class Relay implements AutoCloseable {
             }
         } catch (IOException e) {
             if (from.isOpen()) {
-                LOG.error("connections are passed on no more", e);
+                LOG.error("connections are no longer forwarded", e);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

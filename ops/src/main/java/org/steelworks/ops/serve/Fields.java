@@ -40,9 +40,9 @@ final class Fields {
                 return new Fields(read, "");
             }
         } catch (IOException e) {
-            throw ApiError.invalid(null, "the body is no JSON: " + firstLine(e.getMessage()));
+            throw ApiError.invalid(null, "the body is not valid JSON: " + firstLine(e.getMessage()));
         }
-        throw ApiError.invalid(null, "the body is no JSON object: send {\"model\": …}");
+        throw ApiError.invalid(null, "the body is not a JSON object: send {\"model\": …}");
     }
 
     private static String firstLine(String message) {
@@ -77,7 +77,7 @@ final class Fields {
     Optional<String> text(String name) {
         return node(name).map(node -> {
             if (!node.isTextual()) {
-                throw ApiError.invalid(at(name), at(name) + " must be a text, not " + kind(node));
+                throw ApiError.invalid(at(name), at(name) + " must be a string, not " + kind(node));
             }
             return node.textValue();
         });
@@ -145,7 +145,7 @@ final class Fields {
             String name = names.next();
             if (!known.contains(name) && !object.get(name).isNull()) {
                 throw ApiError.unsupported(
-                        at(name), at(name) + " is not supported: leave it out, or see /openapi.json for what is");
+                        at(name), at(name) + " is not supported: omit it; /openapi.json lists the supported fields");
             }
         }
     }

@@ -154,7 +154,7 @@ final class ModelRegistry implements AutoCloseable {
         if (step <= shelf.step) {
             return old;
         }
-        LOG.info("model {} goes on from step {} to {}", shelf.place.name, shelf.step, step);
+        LOG.info("model {} is updated from step {} to step {}", shelf.place.name, shelf.step, step);
         old.close();
         synchronized (this) {
             shelf.loaded = null;
@@ -229,7 +229,7 @@ final class ModelRegistry implements AutoCloseable {
                         .orElseThrow(() -> tooLarge(name, bytes, used));
                 unused.model = null;
             }
-            LOG.info("model {} makes room for {}", unused.place.name, name);
+            LOG.info("model {} is unloaded to make room for {}", unused.place.name, name);
             unused.loaded.close();
             synchronized (this) {
                 unused.loaded = null;

@@ -33,11 +33,11 @@ final class RequestAuth {
         String host = header(request, "Host").orElse("");
         String name = host.replaceFirst(":[0-9]+$", "");
         if (loopback && !host.isEmpty() && !LOOPBACK.contains(name)) {
-            throw ApiError.forbidden("this server is for its own machine: ask http://localhost, not " + name);
+            throw ApiError.forbidden("this server accepts only local requests: use http://localhost, not " + name);
         }
         Optional<String> origin = header(request, "Origin");
         if (origin.isPresent() && !host.equals(authority(origin.get()))) {
-            throw ApiError.forbidden("pages of " + origin.get() + " may not ask this server");
+            throw ApiError.forbidden("pages of " + origin.get() + " may not send requests to this server");
         }
     }
 
@@ -58,7 +58,7 @@ final class RequestAuth {
             throw ApiError.wrongKey("this server needs its key: send Authorization: Bearer KEY");
         }
         if (!MessageDigest.isEqual(digest(given.substring(BEARER.length()).strip()), key.get())) {
-            throw ApiError.wrongKey("the key is not this server's");
+            throw ApiError.wrongKey("the API key is wrong");
         }
     }
 

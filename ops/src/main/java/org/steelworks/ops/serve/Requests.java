@@ -25,10 +25,10 @@ final class Requests {
                 .orElse(-1);
         boolean echo = fields.flag("echo");
         List<int[]> prompts = prompts(fields, model);
-        fields.refuse("suffix", "models write on from a prompt, not between two texts", Set.of("\"\""))
+        fields.refuse("suffix", "models continue a prompt and cannot fill in the middle", Set.of("\"\""))
                 .refuse(
                         "best_of",
-                        "each answer is given; ask for n",
+                        "every completion is returned; use n",
                         new HashSet<>(List.of("1", Integer.toString(wishes.choices()))))
                 .refuseOthers();
         // OpenAI's default for this route
@@ -42,7 +42,8 @@ final class Requests {
     /** The body of {@code /v1/chat/completions}. */
     static GenerationRequest chat(Fields fields, ServedModel model) {
         if (!model.noChat().isEmpty()) {
-            throw ApiError.invalid("model", "this model has no chat, only /v1/completions: " + model.noChat());
+            throw ApiError.invalid(
+                    "model", "this model does not support chat, only /v1/completions: " + model.noChat());
         }
         SamplingParams wishes = SamplingParams.of(fields, model.vocabulary());
         boolean thoughts = fields.flag("logprobs");
@@ -53,10 +54,10 @@ final class Requests {
             throw ApiError.invalid("top_logprobs", "top_logprobs needs \"logprobs\": true");
         }
         List<ChatMessage> messages = messages(fields);
-        fields.refuse("tools", "models here call none", NOTHING)
-                .refuse("tool_choice", "models here call no tools", NOTHING)
-                .refuse("functions", "models here call none", NOTHING)
-                .refuse("parallel_tool_calls", "models here call no tools", Set.of("true", "false"))
+        fields.refuse("tools", "tool calling is not available", NOTHING)
+                .refuse("tool_choice", "tool calling is not available", NOTHING)
+                .refuse("functions", "tool calling is not available", NOTHING)
+                .refuse("parallel_tool_calls", "tool calling is not available", Set.of("true", "false"))
                 .refuse("response_format", "answers are text", Set.of("{\"type\":\"text\"}"))
                 .refuse("modalities", "answers are text", Set.of("[\"text\"]"))
                 .refuseOthers();
@@ -78,8 +79,8 @@ final class Requests {
         } else {
             throw ApiError.invalid(
                     "prompt",
-                    "prompt must be a text, a list of token ids, or a list of up to " + MOST_PROMPTS + " of these, not "
-                            + (given.isEmpty() ? "an empty list" : Fields.kind(given)));
+                    "prompt must be a string, a list of token ids, or a list of up to " + MOST_PROMPTS
+                            + " of these, not " + (given.isEmpty() ? "an empty list" : Fields.kind(given)));
         }
         return prompts;
     }
@@ -90,7 +91,7 @@ final class Requests {
         }
         if (!given.isArray()) {
             throw ApiError.invalid(
-                    "prompt", place + " must be a text or a list of token ids, not " + Fields.kind(given));
+                    "prompt", place + " must be a string or a list of token ids, not " + Fields.kind(given));
         }
         return ids(given, model, place);
     }
@@ -148,10 +149,10 @@ final class Requests {
         String text = content.isArray() ? parts(content, fields.at("content")) : content.textValue();
         if (text == null) {
             throw ApiError.invalid(
-                    fields.at("content"), fields.at("content") + " must be a text, not " + Fields.kind(content));
+                    fields.at("content"), fields.at("content") + " must be a string, not " + Fields.kind(content));
         }
         fields.ignore("name", "refusal", "annotations")
-                .refuse("tool_calls", "models here call no tools", NOTHING)
+                .refuse("tool_calls", "tool calling is not available", NOTHING)
                 .refuseOthers();
         return new ChatMessage(role, text);
     }
@@ -162,7 +163,7 @@ final class Requests {
             Fields part = Fields.inside(content.get(i), place + "[" + i + "]");
             if (!part.text("type").orElse("").equals("text")) {
                 throw ApiError.unsupported(
-                        part.at("type"), part.at("type") + " must be text: models here read nothing else");
+                        part.at("type"), part.at("type") + " must be text: models accept only text input");
             }
             text.append(part.text("text").orElse(""));
             part.refuseOthers();

@@ -52,8 +52,8 @@ record SamplingParams(
                 })
                 .orElse(false);
         fields.ignore("user", "safety_identifier", "metadata", "prompt_cache_key")
-                .refuse("store", "nothing is kept", NOTHING)
-                .refuse("service_tier", "there is one", Set.of("\"auto\"", "\"default\""));
+                .refuse("store", "the server stores no completions", NOTHING)
+                .refuse("service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
         return new SamplingParams(
                 fields.whole("n", 1, MOST_CHOICES).orElse(1L).intValue(),
                 mostTokens(fields),
@@ -81,7 +81,7 @@ record SamplingParams(
             throw ApiError.invalid(
                     "max_tokens",
                     "max_tokens " + old.getAsLong() + " and max_completion_tokens " + given.getAsLong()
-                            + " say different things: give one of them");
+                            + " differ: give one of them");
         }
         return given.isPresent() ? given : old;
     }
@@ -118,7 +118,7 @@ record SamplingParams(
             }
         });
         if (stops.size() > MOST_STOPS) {
-            throw ApiError.invalid("stop", "stop has " + stops.size() + " texts: give at most " + MOST_STOPS);
+            throw ApiError.invalid("stop", "stop has " + stops.size() + " strings: give at most " + MOST_STOPS);
         }
         return stops;
     }
@@ -127,7 +127,7 @@ record SamplingParams(
         if (!node.isTextual() || node.textValue().isEmpty() || node.textValue().length() > LONGEST_STOP) {
             throw ApiError.invalid(
                     "stop",
-                    "stop must be a text of 1 to " + LONGEST_STOP + " characters or a list of them, not "
+                    "stop must be a string of 1 to " + LONGEST_STOP + " characters or a list of them, not "
                             + Fields.kind(node));
         }
         return node.textValue();

@@ -20,12 +20,12 @@ final class ServeMetrics {
     /** @param open requests in work */
     ServeMetrics(IntSupplier open) {
         new JvmMemoryMetrics().bindTo(registry);
-        first = timer("steel.serve.first.token", "From a request to the first token of its answer");
-        each = timer("steel.serve.token", "Time per token of an answer, behind the first");
-        promptTokens = counter("prompt", "Tokens read and written");
-        writtenTokens = counter("answer", "Tokens read and written");
+        first = timer("steel.serve.first.token", "Time from a request to the first token of its answer");
+        each = timer("steel.serve.token", "Time per token of an answer, after the first");
+        promptTokens = counter("prompt", "Prompt tokens and generated tokens");
+        writtenTokens = counter("answer", "Prompt tokens and generated tokens");
         Gauge.builder("steel.serve.open", open::getAsInt)
-                .description("Requests in work")
+                .description("Requests in progress")
                 .register(registry);
     }
 

@@ -160,7 +160,7 @@ final class ServeRoutes {
         return shelf.lease(fields.text("model").orElse(null)).thenApply(lease -> {
             try (lease) {
                 String text = fields.text("prompt")
-                        .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give a text"));
+                        .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give a string"));
                 boolean bos = fields.node("add_special_tokens").isEmpty() || fields.flag("add_special_tokens");
                 fields.refuseOthers();
                 int[] ids = Requests.encode(text, bos, lease.model(), "prompt");

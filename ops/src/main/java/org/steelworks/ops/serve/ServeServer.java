@@ -137,7 +137,7 @@ final class ServeServer implements AutoCloseable {
             throw ApiError.noSuchRoute(405, path + " wants " + route.method());
         }
         if (closing.get()) {
-            throw ApiError.notYet("this server is ending: ask again when it is back");
+            throw ApiError.notYet("this server is shutting down: try again when it is back");
         }
         if (reads) {
             request.discardEntityBytes(materializer);
@@ -159,7 +159,7 @@ final class ServeServer implements AutoCloseable {
         }
         return (reads ? PageFiles.at(path) : Optional.<HttpResponse>empty())
                 .orElseThrow(() -> ApiError.noSuchRoute(
-                        404, "there is nothing at " + path + ": /openapi.json lists what there is"));
+                        404, "there is no endpoint at " + path + ": /openapi.json lists the endpoints"));
     }
 
     private static HttpResponse error(String path, Throwable failure) {
@@ -176,7 +176,7 @@ final class ServeServer implements AutoCloseable {
             error = ApiError.notYet("the answer was ended before it was complete");
         } else {
             LOG.warn("{} failed", path, cause);
-            error = ApiError.failed("this server failed at the request: " + cause);
+            error = ApiError.failed("the server failed to handle the request: " + cause);
         }
         HttpResponse response = Answers.json(error.status(), error.json());
         if (error.status() == 401) {

@@ -36,7 +36,7 @@ public final class ServeSystemSettings {
         try {
             return ConfigFactory.parseMap(Map.of("size", size)).getBytes("size");
         } catch (ConfigException e) {
-            throw new IllegalArgumentException("'" + size + "' is no size: give one such as 8GiB", e);
+            throw new IllegalArgumentException("'" + size + "' is not a size: give one such as 8GiB", e);
         }
     }
 }

@@ -56,8 +56,9 @@ public final class Serving implements AutoCloseable {
     public static Serving start(Options options) {
         boolean loopback = HttpSettings.isLoopback(options.host);
         if (!loopback && (options.tls.isEmpty() || options.key.isEmpty())) {
-            throw new IllegalArgumentException("--host " + options.host + " is reached from other machines: that takes"
-                    + " --tls-key-store with --tls-password-file, and --api-key-file; or serve 127.0.0.1");
+            throw new IllegalArgumentException("--host " + options.host
+                    + " is reachable from other machines: that requires --tls-key-store with --tls-password-file,"
+                    + " and --api-key-file; or serve 127.0.0.1");
         }
         ModelRegistry shelf = new ModelRegistry(
                 places(options.models, options.tokenizer),

@@ -55,7 +55,7 @@ final class StreamedAnswer implements Choice.Reader {
         try {
             events.complete();
         } catch (IllegalStateException e) {
-            LOG.debug("the reader of an answer has gone", e);
+            LOG.debug("the client disconnected during an answer", e);
         }
     }
 
@@ -90,11 +90,11 @@ final class StreamedAnswer implements Choice.Reader {
         if (!failed) {
             failed = true;
             if (cause instanceof ComputeCancelled) {
-                LOG.debug("an answer is no longer wanted", cause);
+                LOG.debug("an answer was cancelled", cause);
             } else {
-                LOG.warn("an answer ended in the middle: {}", cause.toString());
+                LOG.warn("an answer was interrupted: {}", cause.toString());
             }
-            send(ApiError.failed("the answer ended in the middle: " + cause.getMessage())
+            send(ApiError.failed("the answer was interrupted: " + cause.getMessage())
                     .json()
                     .toString());
             close();

@@ -74,7 +74,7 @@ class CheckpointCommandsTest {
         assertThat(verify.out()).contains("step 10: ok").contains("step 20: damaged: ");
         CliRun hash = CliRun.of("checkpoint", "hash", run);
         assertThat(hash.out().strip()).isEqualTo("sha256 " + expected(10, false));
-        assertThat(hash.err()).contains("step 20 was passed over");
+        assertThat(hash.err()).contains("step 20 was skipped");
         assertThat(CliRun.of("checkpoint", "hash", run, "--step", 20).exitCode())
                 .isEqualTo(1);
     }
@@ -127,7 +127,7 @@ class CheckpointCommandsTest {
         }
         CliRun again = CliRun.of("export", run, "--out", out);
         assertThat(again.exitCode()).isEqualTo(2);
-        assertThat(again.err()).contains("is there already");
+        assertThat(again.err()).contains("already exists");
         assertThat(CliRun.of("export", run, "--out", folder.resolve("h"), "--dtype", "float16")
                         .exitCode())
                 .isEqualTo(2);

@@ -53,7 +53,7 @@ class DataShowCommandTest {
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.err())
                 .contains("training would reject these examples: " + folder.resolve("rows.jsonl")
-                        + ", line 2: the reward gsm8k cannot read the answer of this prompt: 'twelve' is no number");
+                        + ", line 2: the reward gsm8k cannot read the answer of this prompt: 'twelve' is not a number");
     }
 
     @Test

@@ -75,6 +75,6 @@ class DrillCampaignSystemTest {
         // each of the four is rounded to a millisecond
         assertThat(parts).isCloseTo(report.path("seconds").asDouble(), within(0.002));
         assertThat(report.path("effective_time").asDouble()).isStrictlyBetween(0.0, 1.0);
-        assertThat(drill.resolve("campaign.html")).content().contains("a run that nothing happened to");
+        assertThat(drill.resolve("campaign.html")).content().contains("a run without faults");
     }
 }

@@ -70,7 +70,9 @@ class DrillCommandSystemTest {
                     .contains("nothing was done");
             assertThat(steel("drill", "cut", "node-1", "--yes", "node-1").err()).contains("is not a lab machine");
             CliRun killed = steel("drill", "kill", "node-1/w0", "--yes", "node-1/w0");
-            assertThat(killed.out()).contains("promised: the others go on").containsPattern("observed: step \\d+");
+            assertThat(killed.out())
+                    .contains("promised: the other workers continue")
+                    .containsPattern("observed: step \\d+");
 
             // longer than its media driver waits for a client, as when a laptop sleeps or a virtual machine is moved
             CliRun paused = steel("drill", "hang", "node-1", "--yes", "node-1", "--for", "12s");

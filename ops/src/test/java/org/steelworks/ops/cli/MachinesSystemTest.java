@@ -80,7 +80,7 @@ class MachinesSystemTest {
             Path folder = dir.resolve("lab");
             assertThat(drill(commands, "slow", "machine-2", "--dir", folder, "--for", "2s"))
                     .contains("promised: training continues");
-            assertThat(drill(commands, "hang", "machine-2", "--for", "1s")).contains("promised: it is left out");
+            assertThat(drill(commands, "hang", "machine-2", "--for", "1s")).contains("promised: it is removed");
             awaitWorkers(run, 3);
             assertThat(drill(commands, "kill", "machine-2")).contains("within 5 s");
             assertThat(lab.hasEnded(second)).isTrue();
@@ -89,7 +89,7 @@ class MachinesSystemTest {
             CompletableFuture<String> cut = CompletableFuture.supplyAsync(
                     () -> drill(commands, "cut", "machine-3", "--dir", folder, "--for", "15s"));
             awaitWorkers(run, 1);
-            assertThat(cut.get()).contains("promised: it is left out");
+            assertThat(cut.get()).contains("promised: it is removed");
             lab.add();
             awaitWorkers(run, 3);
 

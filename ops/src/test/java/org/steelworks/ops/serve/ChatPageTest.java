@@ -246,7 +246,7 @@ class ChatPageTest {
         assertThat(answer()).hasText("three");
         assertThat(sentMessages(3)).containsExactly("system: Be brief", "user: B", "assistant: two", "user: C");
         assertThat(page.locator(".turn.left-out .text")).hasText(new String[] {"A", "one"});
-        assertThat(page.locator(".border")).containsText("longer than the 512 tokens");
+        assertThat(page.locator(".border")).containsText("longer than the context of 512 tokens");
         visit.forgive("400");
     }
 
@@ -254,7 +254,7 @@ class ChatPageTest {
     void shouldContinueATextWithAModelThatHasNoChat() throws IOException {
         open("en-GB", 1280);
         page.selectOption("#model", FixedAnswers.TEXT);
-        assertThat(page.locator("#notices")).containsText("only continues texts");
+        assertThat(page.locator("#notices")).containsText("only completes text");
         server.answer(" upon");
         server.answer(" a time");
 
@@ -275,7 +275,7 @@ class ChatPageTest {
         server.answer("Iron");
 
         ask("What?");
-        assertThat(page.locator(".turn .bad")).containsText("“8 requests wait” It asks to wait 3 s.");
+        assertThat(page.locator(".turn .bad")).containsText("“8 requests wait” Wait 3 s.");
         deed("retry").click();
         assertThat(page.locator(".turn .bad")).containsText("the worker was killed");
         assertThat(answer()).hasText("Ir");

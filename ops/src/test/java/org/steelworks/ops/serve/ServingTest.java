@@ -222,7 +222,7 @@ class ServingTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "/v1/chat/completions | {\"model\": | 400 | null | is no JSON",
+                "/v1/chat/completions | {\"model\": | 400 | null | is not valid JSON",
                 "/v1/chat/completions | {\"messages\":[]} | 400 | messages | at least one",
                 "/v1/chat/completions | {\"messages\":[],\"stream\":true} | 400 | messages | at least one",
                 "/v1/chat/completions | {\"messages\":[{\"role\":\"robot\",\"content\":\"x\"}]} | 400 | messages[0].role | 'robot'",
@@ -234,7 +234,7 @@ class ServingTest {
                 "/v1/completions | {\"prompt\":\"a\",\"frequency\":1} | 400 | frequency | not supported",
                 "/v1/completions | {\"prompt\":\"a\",\"suffix\":\"b\"} | 400 | suffix | not supported",
                 "/v1/completions | {\"prompt\":\"a\",\"logit_bias\":{\"x\":1}} | 400 | logit_bias | token 'x'",
-                "/v1/nothing | {} | 404 | null | there is nothing at",
+                "/v1/nothing | {} | 404 | null | there is no endpoint at",
                 "/v1/models | {} | 405 | null | wants GET"
             })
     void whatIsWrongIsNamed(String path, String body, int status, String param, String message) throws Exception {

@@ -18,7 +18,7 @@ record ChosenLetter(Language language) implements RewardRule {
     @Override
     public Optional<String> fault(AnswerKey key) {
         if (!ChoiceItem.LETTERS.contains(truth(key))) {
-            return Optional.of("'" + key.answer() + "' is none of the letters A, B, C and D");
+            return Optional.of("'" + key.answer() + "' is not one of the letters A, B, C and D");
         }
         int options = key.options().size();
         return options == 0 || options == ChoiceItem.LETTERS.size()

@@ -17,7 +17,7 @@ final class MarkedNumber implements RewardRule {
     public Optional<String> fault(AnswerKey key) {
         return NUMBER.matcher(truth(key)).matches()
                 ? Optional.empty()
-                : Optional.of("'" + key.answer() + "' is no number: gsm8k wants one, alone or behind \"#### \"");
+                : Optional.of("'" + key.answer() + "' is not a number: gsm8k needs a number, alone or after \"#### \"");
     }
 
     @Override

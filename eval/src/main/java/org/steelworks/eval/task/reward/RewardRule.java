@@ -21,7 +21,8 @@ public interface RewardRule {
             case "choice_zh" -> new ChosenLetter(ChosenLetter.Language.CHINESE);
             case "choice_en" -> new ChosenLetter(ChosenLetter.Language.ENGLISH);
             default ->
-                throw new IllegalArgumentException("reward '" + name + "' is none of gsm8k, choice_zh and choice_en");
+                throw new IllegalArgumentException(
+                        "reward '" + name + "' is not one of gsm8k, choice_zh and choice_en");
         };
     }
 }

@@ -105,7 +105,7 @@ class RewardRuleTest {
     @ValueSource(strings = {"seventy", "", "7 or 8", "#### none"})
     void shouldRefuseAKeyThatIsNoNumber(String key) {
         assertThat(RewardRule.named("gsm8k").fault(new AnswerKey(key, List.of())))
-                .hasValueSatisfying(why -> assertThat(why).contains("no number"));
+                .hasValueSatisfying(why -> assertThat(why).contains("not a number"));
     }
 
     @Test

@@ -148,7 +148,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     private Path resolve(Place place, String name) throws IOException {
         Path root = place == Place.CHECKPOINTS ? checkpoints : init;
         if (root == null) {
-            throw new IOException("the run begins with no model of a file");
+            throw new IOException("the run does not start from a model file");
         }
         Path path = root.resolve(name).normalize();
         if (!path.startsWith(root.normalize())) {

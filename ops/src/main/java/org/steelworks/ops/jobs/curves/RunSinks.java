@@ -113,9 +113,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private void refused(String why) {
         if (!why.equals(refusal)) {
             refusal = why;
-            getContext()
-                    .getLog()
-                    .warn("Metrics of job {} cannot be taken further: {}; tried again until they can", job, why);
+            getContext().getLog().warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, why);
         }
     }
 

@@ -84,17 +84,16 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         if (number < 0) {
             throw new InvalidShard(
                     (named == null ? "the run has several shard sets" : "the run has no shard set '" + named + "'")
-                            + "; say which one the shards are for, by number or path, of " + names.listed());
+                            + "; specify the set for the new shards, by number or path, from " + names.listed());
         }
         return number;
     }
 
     private static void requireOrder(DataSpec data) throws InvalidShard {
         if (data.order() == DataSpec.Order.ORIGINAL && data.train().size() > 1) {
-            throw new InvalidShard(
-                    "data.order is original and the run has " + data.train().size()
-                            + " shard sets: the original draws them at random and cannot add to one of them; runs with order:"
-                            + " permuted can");
+            throw new InvalidShard("data.order is original and the run has "
+                    + data.train().size() + " shard sets: this order draws sets at random, so shards cannot be added to"
+                    + " one of them; that needs order: permuted");
         }
     }
 

@@ -20,13 +20,13 @@ public final class AskedWeights {
         SetNames names = new SetNames(spec.data().train());
         if (names.sets().size() == 1) {
             throw new InvalidMixture("the run has one shard set, " + names.listed()
-                    + ": there is nothing to mix it with. Only the sets of the recipe can be mixed; steel data add gives this"
-                    + " one more shards");
+                    + ": there is nothing to mix it with. Only the sets of the recipe can be mixed; steel"
+                    + " data add adds shards to this one");
         }
         if (spec.data().order() == DataSpec.Order.ORIGINAL) {
-            throw new InvalidMixture("data.order is original: the original draws the set of every sample at random with"
-                    + " the weights of the beginning, so there is no order with other weights; runs with order: permuted"
-                    + " can change them");
+            throw new InvalidMixture(
+                    "data.order is original: this order draws the set of every sample at random with the initial"
+                            + " weights, so the weights cannot be changed; that needs order: permuted");
         }
         Map<Integer, Double> weights = new HashMap<>();
         for (Map.Entry<String, Double> entry : named.entrySet()) {

@@ -24,6 +24,6 @@ public final class DataAnswers {
         return new JobAnswer.Refused(
                 JobAnswer.Cause.DATA_REFUSED,
                 cause.getMessage() == null ? cause.toString() : cause.getMessage(),
-                "The job's data are as they were");
+                "The job's data are unchanged");
     }
 }

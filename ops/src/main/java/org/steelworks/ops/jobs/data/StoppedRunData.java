@@ -93,8 +93,8 @@ public final class StoppedRunData {
     private static Recipe recipe(Path dir) throws IOException {
         Path recipe = dir.resolve(RunFolder.RECIPE);
         if (!Files.isRegularFile(recipe)) {
-            throw new NoSuchFileException(
-                    recipe + ": there is no such file; give the folder of a training run, the --dir of its train");
+            throw new NoSuchFileException(recipe
+                    + ": there is no such file; specify the folder of a training run (the --dir of steel train)");
         }
         return RunRecipes.reader().read(recipe, new Overrides(List.of(), Map.of()));
     }
@@ -124,8 +124,8 @@ public final class StoppedRunData {
         }
         if (spec.kind().tunes()) {
             throw new IOException(run + " is of kind " + spec.kind().key()
-                    + " and keeps the examples that it began with: to learn from others, begin another run with this one as"
-                    + " its model.init");
+                    + " and keeps the examples that it began with: to train on other examples, start a new"
+                    + " run with this one as its model.init");
         }
     }
 

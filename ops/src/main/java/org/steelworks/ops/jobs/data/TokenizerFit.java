@@ -88,8 +88,8 @@ final class TokenizerFit {
             throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             if (tokenizer.largestId() >= vocabulary) {
-                throw new InvalidShard("model.tokenizer " + folder + " gives ids up to " + tokenizer.largestId()
-                        + ", but " + config + ": they do not belong together");
+                throw new InvalidShard("model.tokenizer " + folder + " has ids up to " + tokenizer.largestId()
+                        + ", but " + config + ": they do not match");
             }
             for (PackedWith set : packed) {
                 if (!tokenizer.hasDigest(set.tokenizerDigest())) {

@@ -25,9 +25,8 @@ record EvalAbout(String identity, Map<String, String> device, Map<String, Long> 
     /** Why answers of the other do not belong to this, a sentence; empty where they do. */
     Optional<String> difference(EvalAbout other) {
         if (!identity.equals(other.identity) || !samples.equals(other.samples)) {
-            return Optional.of(
-                    "model, tokenizer or data there are not those that the evaluation began with: put them back,"
-                            + " or submit the recipe again");
+            return Optional.of("the model, tokenizer or data on that node differ from those that the evaluation"
+                    + " started with: restore them, or submit the recipe again");
         }
         return new Fingerprint(device).difference(new Fingerprint(other.device));
     }

@@ -113,7 +113,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private void begin(Order order) {
         String name = order.process();
         if (order.recipe().isEmpty()) {
-            order.replyTo().tell(new Ended(name, Why.LOST, "its node started again"));
+            order.replyTo().tell(new Ended(name, Why.LOST, "its node restarted"));
             return;
         }
         if (alive >= most) {

@@ -177,7 +177,7 @@ public final class EvalJob extends ProcessPoolJob {
             JsonNode sample = JSON.readTree(line);
             return (ObjectNode) sample;
         } catch (JsonProcessingException | ClassCastException e) {
-            throw new IOException("an answer is no JSON object: " + line, e);
+            throw new IOException("an answer is not a JSON object: " + line, e);
         }
     }
 

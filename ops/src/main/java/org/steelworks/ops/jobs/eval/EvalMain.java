@@ -99,7 +99,7 @@ public final class EvalMain {
             }
             return 0;
         } catch (IOException | RuntimeException e) {
-            LOG.error("this evaluation process ends", e);
+            LOG.error("the evaluation process failed", e);
             say(FAILURE + (e.getMessage() == null ? e.toString() : e.getMessage()).replaceAll("\\s*\n\\s*", " | "));
             return 1;
         } catch (InterruptedException e) {
@@ -114,7 +114,7 @@ public final class EvalMain {
                 lines.add(line);
             }
         } catch (IOException e) {
-            LOG.warn("standard input failed, which is taken for its end", e);
+            LOG.warn("reading standard input failed; exiting", e);
         }
         Runtime.getRuntime().halt(0);
     }

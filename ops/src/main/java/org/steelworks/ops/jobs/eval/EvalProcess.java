@@ -59,7 +59,7 @@ final class EvalProcess {
             ended.accept("its process ended with code " + process.waitFor() + ", see " + log);
         } catch (IOException e) {
             process.destroyForcibly();
-            ended.accept("its process cannot be heard: " + e.getMessage());
+            ended.accept("the output of its process cannot be read: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

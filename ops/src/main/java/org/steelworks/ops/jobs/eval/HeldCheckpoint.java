@@ -60,7 +60,11 @@ final class HeldCheckpoint {
             }
             Files.move(part, copy(), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException | UnsupportedOperationException e) {
-            LOG.warn("{} is lost to job {} if the run lets it go meanwhile: {}", model, job, e.toString());
+            LOG.warn(
+                    "{} cannot be retained for job {}, so the run may delete it while it is in use: {}",
+                    model,
+                    job,
+                    e.toString());
         }
     }
 

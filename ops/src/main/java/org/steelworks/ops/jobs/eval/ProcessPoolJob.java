@@ -242,7 +242,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         boolean worked = owed(one).isPresent();
         lost(one);
         if (worked && tooManyLost()) {
-            fail(lost + " processes gave up in a row without an answer, the last because " + reason);
+            fail(lost + " processes in a row failed without a result, the last because " + reason);
             return;
         }
         if (crew.refused(one, reason)) {
@@ -335,7 +335,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             boolean tooMany = tooManyLost();
             drop(one, end.reason());
             if (tooMany) {
-                fail(lost + " processes ended in a row without an answer, the last because " + end.reason());
+                fail(lost + " processes in a row exited without a result, the last because " + end.reason());
             }
         }
     }

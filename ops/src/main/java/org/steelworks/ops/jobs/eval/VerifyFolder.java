@@ -122,7 +122,7 @@ public final class VerifyFolder {
                     ? JSON.readValue(Files.readString(file), Verdicts.class)
                     : new Verdicts("", List.of());
         } catch (JsonProcessingException e) {
-            throw new IOException(file + " is damaged: " + e.getOriginalMessage() + "; remove it to begin anew", e);
+            throw new IOException(file + " is damaged: " + e.getOriginalMessage() + "; remove it to start over", e);
         }
     }
 }

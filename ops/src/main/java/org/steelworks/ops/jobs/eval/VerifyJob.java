@@ -72,7 +72,7 @@ public final class VerifyJob extends ProcessPoolJob {
             refused(
                     one,
                     "ledger.jsonl or recipe.resolved.yaml in " + folder.spec().run()
-                            + " is another one there than on the control node: let both see the same folder");
+                            + " differs between that node and the control node: both must see the same folder");
             return;
         }
         machines.put(one.name(), new Fingerprint(theirs.device()));
@@ -161,10 +161,10 @@ public final class VerifyJob extends ProcessPoolJob {
         if (difference.isPresent()) {
             fail(difference.get().sentence());
         } else if (!book.some()) {
-            fail("none of these steps could be computed again: "
+            fail("none of these steps could be recomputed: "
                     + book.verdicts().get(0).notes());
         } else {
-            say("ended", "", "all steps that could be computed again repeat the ledger");
+            say("ended", "", "all steps that could be recomputed match the ledger");
             end(new RunUpdate.Finished(done()));
         }
     }
@@ -192,7 +192,7 @@ public final class VerifyJob extends ProcessPoolJob {
             } catch (IOException e) {
                 getContext()
                         .getLog()
-                        .warn("checkpoints that job {} held are still there: {}", request.job(), e.toString());
+                        .warn("checkpoints that job {} held could not be released: {}", request.job(), e.toString());
             }
         }
     }

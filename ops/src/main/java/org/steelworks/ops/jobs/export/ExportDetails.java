@@ -52,8 +52,8 @@ public final class ExportDetails {
             try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "")) {
                 ledger.chapters().stream()
                         .skip(1)
-                        .map(chapter -> "chapter " + chapter.number() + " of its run began behind step "
-                                + chapter.step() + ": " + chapter.differs())
+                        .map(chapter -> "chapter " + chapter.number() + " of its run began after step " + chapter.step()
+                                + ": " + chapter.differs())
                         .forEach(origin::add);
             }
         }

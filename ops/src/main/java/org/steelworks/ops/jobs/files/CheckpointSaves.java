@@ -73,12 +73,12 @@ final class CheckpointSaves {
         try {
             keeper.tell(new CheckpointKeeper.PartWritten(number(), group(saved)));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            LOG.warn("the part of {} for step {} makes no sense", saved.member(), saved.step(), e);
+            LOG.warn("the part of {} for step {} is invalid", saved.member(), saved.step(), e);
             keeper.tell(new CheckpointKeeper.PartFailed(
                     number(),
                     saved.step(),
                     saved.member().toString(),
-                    "its description makes no sense: " + e.getMessage()));
+                    "its description is invalid: " + e.getMessage()));
         }
     }
 

@@ -50,6 +50,6 @@ public final class CheckpointScrub {
                 ? Optional.empty()
                 : Optional.of(new Fault(
                         one.step(),
-                        "the checkpoint of step " + one.step() + " is damaged and will be passed over: " + fault));
+                        "the checkpoint of step " + one.step() + " is damaged and will be skipped: " + fault));
     }
 }

@@ -65,7 +65,11 @@ public final class CleaningEvents implements Consumer<RunNews>, Closeable {
             refused = false;
         } catch (IOException e) {
             if (!refused) {
-                LOG.error("{} cannot be written, its lines wait: {}", dir.resolve(EventFile.FILE), e.toString(), e);
+                LOG.error(
+                        "{} cannot be written; its lines stay queued: {}",
+                        dir.resolve(EventFile.FILE),
+                        e.toString(),
+                        e);
             }
             refused = true;
         }

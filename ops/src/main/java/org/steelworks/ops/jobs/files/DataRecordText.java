@@ -85,7 +85,8 @@ final class DataRecordText {
             throw damaged(
                     file,
                     "it is '" + root.path("format").asText() + "' version "
-                            + root.path("version").asText() + ", known is " + FORMAT + " version " + VERSION,
+                            + root.path("version").asText() + ", but this release reads " + FORMAT + " version "
+                            + VERSION,
                     null);
         }
         try {
@@ -115,7 +116,7 @@ final class DataRecordText {
         List<Double> weights = new ArrayList<>();
         for (JsonNode weight : list(node, WEIGHTS)) {
             if (!weight.isNumber()) {
-                throw new IllegalArgumentException("'" + WEIGHTS + "' has " + weight + ", which is no number");
+                throw new IllegalArgumentException("'" + WEIGHTS + "' has " + weight + ", which is not a number");
             }
             weights.add(weight.doubleValue());
         }
@@ -140,21 +141,20 @@ final class DataRecordText {
 
     private static JsonNode list(JsonNode node, String key) {
         if (!node.path(key).isArray()) {
-            throw new IllegalArgumentException("'" + key + "' is missing or no list");
+            throw new IllegalArgumentException("'" + key + "' is missing or not a list");
         }
         return node.path(key);
     }
 
     private static long number(JsonNode node, String key) {
         if (!node.path(key).isIntegralNumber()) {
-            throw new IllegalArgumentException("'" + key + "' is missing or no whole number");
+            throw new IllegalArgumentException("'" + key + "' is missing or not a whole number");
         }
         return node.path(key).longValue();
     }
 
     private static InvalidShard damaged(Path file, String why, Throwable cause) {
         return new InvalidShard(
-                file + ": " + why + "; it says which shards the run trains and was edited or damaged: put it back",
-                cause);
+                file + ": " + why + "; this file lists the run's shards and was edited or damaged: restore it", cause);
     }
 }

@@ -57,7 +57,7 @@ final class EventFile implements Closeable {
     void add(ObjectNode line) {
         if (waiting.size() >= MAX_WAITING) {
             waiting.removeFirst();
-            LOG.warn("more than {} events wait for the disk, the oldest is given up", MAX_WAITING);
+            LOG.warn("more than {} events are waiting for the disk; the oldest is dropped", MAX_WAITING);
         }
         waiting.add(line);
     }

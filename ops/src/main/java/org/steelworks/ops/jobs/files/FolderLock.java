@@ -47,8 +47,9 @@ public final class FolderLock implements Closeable {
      * @throws IOException where another owner keeps it, or a newer one had it
      */
     static FolderLock take(Path dir, long fence, long waitNs) throws IOException {
-        String refusal = dir.resolve(FILE)
-                + " is locked: another coordinator works in this folder. Stop it first, or give the run another folder";
+        String refusal =
+                dir.resolve(FILE) + " is locked: another coordinator is using this folder. Stop it first, or give the"
+                        + " run another folder";
         FolderLock taken = open(dir, fence, waitNs, refusal);
         try {
             taken.check();
@@ -72,9 +73,9 @@ public final class FolderLock implements Closeable {
 
     /** The same, waiting so long for an owner that has it for a moment. */
     public static FolderLock borrow(Path dir, long waitNs) throws IOException {
-        String refusal = dir
-                + " has a run that is going on, or about to: ask its cluster (steel data add ID, steel data mix"
-                + " ID), or stop it first";
+        String refusal =
+                dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
+                        + " ID), or stop it first";
         return open(dir, Long.MAX_VALUE, waitNs, refusal);
     }
 

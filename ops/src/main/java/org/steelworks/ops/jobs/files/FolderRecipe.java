@@ -115,7 +115,7 @@ public final class FolderRecipe {
         String head = recorded(dir).lines().findFirst().orElse("");
         if (!DIGEST.matcher(head).matches()) {
             throw new IOException(dir.resolve(RunFolder.RECIPE)
-                    + " does not begin with the recipe's digest: it was edited;" + " put the first line back");
+                    + " does not begin with the recipe's digest: it was edited; restore the first line");
         }
         byte[] text = (head + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text);

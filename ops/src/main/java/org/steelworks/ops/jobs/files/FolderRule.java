@@ -39,15 +39,16 @@ final class FolderRule {
             return null;
         }
         String what = differences.isEmpty()
-                ? "the settings are the same, so the shards or the model's files have other contents"
+                ? "the settings are the same, so the shards or the model's files have changed"
                 : String.join("; ", differences);
         String digests = digest == null
                 ? ""
                 : ". Recipe digest there " + shown(found.digest()) + ", here " + shown(digest)
-                        + " (it covers model, data and training settings, not workers, checkpoints or where files lie)";
+                        + " (it covers model, data and training settings, not workers, checkpoints or"
+                        + " file locations)";
         return found.folder() + " holds " + found.steps() + " steps and " + found.checkpointFolder() + " "
                 + found.checkpoints() + " checkpoints of another recipe: " + what + digests
-                + ". Nothing was written. Give the run another folder, or go on with the recipe recorded in "
+                + ". Nothing was written. Give the run another folder, or resume with the recipe recorded in "
                 + found.folder() + "/" + RunFolder.RECIPE;
     }
 

@@ -185,7 +185,7 @@ final class RecordFiles implements Closeable {
     void add(Waiting step) throws IOException {
         if (waiting.size() >= MAX_WAITING) {
             throw new IOException(
-                    "the disk refused " + MAX_WAITING + " steps in a row: free space, then resume the run");
+                    "writing to disk failed for " + MAX_WAITING + " steps in a row: free space, then resume the run");
         }
         waiting.add(step);
         write();
@@ -237,7 +237,7 @@ final class RecordFiles implements Closeable {
             refusal = Reason.NONE;
         } catch (IOException e) {
             if (refusal.isEmpty()) {
-                LOG.error("steps and events wait for a disk that refuses them: {}", e.getMessage());
+                LOG.error("steps and events cannot be written to disk and stay queued: {}", e.getMessage());
             }
             refusal = ReasonCode.FILES_REFUSED.of(e.getMessage());
         }

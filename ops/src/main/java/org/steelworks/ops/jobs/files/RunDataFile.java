@@ -95,7 +95,7 @@ public final class RunDataFile {
             write(record);
         } else if (!present.equals(record)) {
             throw new IOException("the data were changed in " + dir.resolve(FILE)
-                    + " while the run was starting, nothing was trained without that: resume it");
+                    + " while the run was starting; no step was trained without that change: resume the run");
         }
     }
 

@@ -26,7 +26,7 @@ final class RunEndRule {
         }
         return silence.compareTo(SILENCE) < 0
                 ? Optional.empty()
-                : Optional.of((suspended ? "its node ended" : "it was broken off") + ", and for " + SILENCE.toMinutes()
-                        + " minutes nobody has gone on with it");
+                : Optional.of((suspended ? "its node shut down" : "it was interrupted") + ", and for "
+                        + SILENCE.toMinutes() + " minutes nobody has resumed it");
     }
 }

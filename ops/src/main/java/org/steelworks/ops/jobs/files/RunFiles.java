@@ -207,7 +207,7 @@ public final class RunFiles implements RunPorts {
         if (!facts.dataLedger().equals(listed)) {
             throw new IOException("checkpoint " + facts.folder() + " in " + folder.checkpoints()
                     + " was trained on other data than " + folder.dir().resolve(RunDataFile.FILE)
-                    + " lists for its steps: put that file back as the run left it");
+                    + " lists for its steps: restore that file as the run left it");
         }
     }
 
@@ -225,7 +225,7 @@ public final class RunFiles implements RunPorts {
         return Behaviors.receiveMessage(answer -> {
             if (answer instanceof CheckpointKeeper.Published published) {
                 LOG.info(
-                        "checkpoint {} published, {} bytes; let go: {}; {}",
+                        "checkpoint {} published, {} bytes; deleted: {}; {}",
                         published.folder(),
                         published.bytes(),
                         published.deleted(),
@@ -451,7 +451,7 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public void abandonSave(long step) {
-        saves.abandon(step, "the coordinator gave it up");
+        saves.abandon(step, "the coordinator abandoned it");
     }
 
     @Override

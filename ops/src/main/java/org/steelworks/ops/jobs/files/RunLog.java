@@ -130,7 +130,7 @@ public final class RunLog implements Consumer<RunNews> {
             return;
         }
         if (lost > 0) {
-            text = text + "  (" + lost + " lines before this one are missing: the disk refused them)";
+            text = text + "  (" + lost + " lines before this one are missing: they could not be written to disk)";
             lost = 0;
         }
         waiting.add(ByteBuffer.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
@@ -153,7 +153,7 @@ public final class RunLog implements Consumer<RunNews> {
             refused = false;
         } catch (IOException e) {
             if (!refused) {
-                LOG.error("{} cannot be written, its lines wait: {}", file, e.toString(), e);
+                LOG.error("{} cannot be written; its lines stay queued: {}", file, e.toString(), e);
             }
             refused = true;
         }

@@ -37,8 +37,8 @@ public record StartingModel(
         try (ModelFolder folder = ModelFolder.open(init)) {
             Path tokenizer = Optional.ofNullable(named)
                     .or(folder::tokenizer)
-                    .orElseThrow(() -> new InvalidTokenizer("model.init " + model.init()
-                            + " has no tokenizer with it: name its folder with model.tokenizer"));
+                    .orElseThrow(() -> new InvalidTokenizer(
+                            "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
             TrainedPrompt trained = TrainedPrompt.of(folder, named).orElse(null);
             if (trained != null) {
                 return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());

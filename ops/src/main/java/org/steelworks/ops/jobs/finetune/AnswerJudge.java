@@ -119,7 +119,7 @@ public final class AnswerJudge implements RewardFunction {
         }
         if (ends.isEmpty()) {
             throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
-                    + " nor another token that ends an answer: name one with model.tokenizer that has");
+                    + " nor another token that ends an answer: set model.tokenizer to a tokenizer that has one");
         }
         return ends;
     }

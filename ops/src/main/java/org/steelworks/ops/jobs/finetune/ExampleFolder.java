@@ -41,7 +41,7 @@ public final class ExampleFolder {
         List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
         for (Path recipe : recipes) {
             if (Files.exists(recipe)) {
-                throw new FileAlreadyExistsException(recipe + ": is there already; remove it, or name another folder");
+                throw new FileAlreadyExistsException(recipe + ": already exists; remove it, or name another folder");
             }
         }
         Files.createDirectories(dir);

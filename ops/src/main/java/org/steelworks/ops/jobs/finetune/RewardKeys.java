@@ -24,7 +24,7 @@ final class RewardKeys {
                 .map(rule::fault)
                 .orElseGet(() -> Optional.of("it has no field 'answer', which answers are compared with"))
                 .map(fault -> "the reward " + name + " cannot read the answer of this prompt: " + fault
-                        + ". Mend the row, or choose another grpo.reward")
+                        + ". Fix the row, or choose another grpo.reward")
                 .orElse("");
     }
 }

@@ -83,9 +83,9 @@ final class RewardProgram implements AutoCloseable {
                 return number;
             }
         } catch (NumberFormatException e) {
-            throw new IOException("it printed '" + OutputTail.shortened(answer) + "', which is no number", e);
+            throw new IOException("it printed '" + OutputTail.shortened(answer) + "', which is not a number", e);
         }
-        throw new IOException("it printed " + answer.strip() + ", which is no finite number");
+        throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
     }
 
     private String answer(String line, Runnable working) throws IOException {
@@ -135,10 +135,11 @@ final class RewardProgram implements AutoCloseable {
                             e);
                 }
             } catch (ExecutionException e) {
-                throw new IOException("it cannot be asked: " + e.getCause().getMessage(), e);
+                throw new IOException(
+                        "communication with it failed: " + e.getCause().getMessage(), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("interrupted while it was asked", e);
+                throw new IOException("interrupted while waiting for it", e);
             }
         }
     }
@@ -204,7 +205,7 @@ final class RewardProgram implements AutoCloseable {
 
     private String said() {
         String words = lastWords == null ? "" : lastWords.text();
-        return words.isEmpty() ? "" : "; its last words: " + words;
+        return words.isEmpty() ? "" : "; its last output: " + words;
     }
 
     private void end() {

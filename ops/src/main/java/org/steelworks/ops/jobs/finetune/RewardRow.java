@@ -27,9 +27,9 @@ record RewardRow(ObjectNode fields) {
             if (JSON.readTree(json) instanceof ObjectNode fields) {
                 return new RewardRow(fields);
             }
-            throw new IllegalArgumentException("the row is no object of fields: " + json);
+            throw new IllegalArgumentException("the row is not a JSON object: " + json);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the row is no JSON: " + e.getOriginalMessage(), e);
+            throw new IllegalArgumentException("the row is not valid JSON: " + e.getOriginalMessage(), e);
         }
     }
 

@@ -103,7 +103,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         this.events = events;
         this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         this.stages = new PipelineStages(request.recipe(), request.dir());
-        say("started", request.resume() ? "goes on: stages that are done stay done" : stages.count() + " stages");
+        say("started", request.resume() ? "resumed: finished stages are kept" : stages.count() + " stages");
         timers.startTimerWithFixedDelay(new Look(), LOOK);
         context.getSelf().tell(new Look());
     }
@@ -238,7 +238,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             }
             case FAILED ->
                 fail("stage " + place() + ", job " + job.id() + ", failed: " + job.reason()
-                        + "; mend what it names, then resume this job");
+                        + "; fix the cause, then resume this job");
         }
     }
 

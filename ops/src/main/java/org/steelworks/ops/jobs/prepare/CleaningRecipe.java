@@ -58,9 +58,9 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
 
     private static String text(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
-            throw new NoSuchFileException(
-                    "recipe " + file + ": there is neither such a file nor a bundled recipe of that"
-                            + " name; bundled are " + String.join(", ", OperatorRecipeReader.bundledNames()));
+            throw new NoSuchFileException("recipe " + file
+                    + ": there is neither such a file nor a bundled recipe of that name; the bundled recipes are "
+                    + String.join(", ", OperatorRecipeReader.bundledNames()));
         }
         try {
             return Files.readString(file, StandardCharsets.UTF_8);
@@ -72,7 +72,8 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
     private static String bundledText(String name) throws IOException {
         try (InputStream in = OperatorRecipeReader.class.getResourceAsStream("/recipes/" + name + ".yaml")) {
             if (in == null) {
-                throw new IOException("resource recipes/" + name + ".yaml is missing from this build: build it again");
+                throw new IOException(
+                        "resource recipes/" + name + ".yaml is missing from this build: rebuild Steelworks");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

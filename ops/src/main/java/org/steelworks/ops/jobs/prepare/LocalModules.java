@@ -44,7 +44,7 @@ final class LocalModules extends ClassLoader {
         try {
             return Stream.of(new URL("jar:" + source.getLocation() + "!/" + SETTINGS));
         } catch (MalformedURLException e) {
-            throw new UncheckedIOException("a jar's own place is no address: " + source.getLocation(), e);
+            throw new UncheckedIOException("the location of a jar is not a valid URL: " + source.getLocation(), e);
         }
     }
 

@@ -92,7 +92,7 @@ public final class LocalPrepare implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IllegalStateException(
-                    "the cleaning's actor system did not end within " + STOP.toSeconds() + " s", e);
+                    "the preprocessing actor system did not stop within " + STOP.toSeconds() + " s", e);
         }
     }
 }

@@ -44,7 +44,7 @@ public final class CheckpointSeries {
         if (!Files.isRegularFile(run.resolve(RunFolder.RECIPE))
                 || !Files.isDirectory(run.resolve(CheckpointLocation.FOLDER))) {
             throw new NoSuchFileException(
-                    run + ": is no folder of a run, whose checkpoints could all be scored: it has no "
+                    run + ": is not a run folder, so it has no series of checkpoints to score: it has no "
                             + RunFolder.RECIPE + ", or no folder " + CheckpointLocation.FOLDER
                             + "; name the --dir of a training run");
         }
@@ -85,10 +85,10 @@ public final class CheckpointSeries {
     /** Why a checkpoint that could not be scored is passed over, a sentence; empty where it is there and whole. */
     public Optional<String> passedOver(long step) throws IOException {
         if (CheckpointLocation.whole(run).stream().noneMatch(one -> one.step() == step)) {
-            return Optional.of("the run let its checkpoint of step " + step
-                    + " go before it was scored; checkpoint.keep in its recipe says how many it keeps");
+            return Optional.of("the run deleted its checkpoint of step " + step
+                    + " before it was scored; checkpoint.keep in its recipe says how many it keeps");
         }
         String fault = CheckpointCatalog.fault(CheckpointLocation.catalog(run).open(step));
-        return Optional.ofNullable(fault).map(why -> "the checkpoint of step " + step + " was passed over: " + why);
+        return Optional.ofNullable(fault).map(why -> "the checkpoint of step " + step + " was skipped: " + why);
     }
 }

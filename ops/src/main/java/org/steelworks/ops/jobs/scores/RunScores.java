@@ -46,7 +46,8 @@ public final class RunScores {
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("the run " + run + " does not show these scores, its files cannot be written: " + e);
+            return Optional.of(
+                    "the run " + run + " does not show these scores, because its files cannot be written: " + e);
         }
     }
 

@@ -49,10 +49,10 @@ public record CatchUp(ActorSystem<?> system, Path dir, StandbyBook book) impleme
                             new RemoteFolder(
                                     system, ActorRefResolver.get(system).resolveActorRef(host)))
                     .catchUp(run)) {
-                LOG.info("run {} goes on from the newer copy of {}", run, other.address());
+                LOG.info("run {} resumes from the newer copy of {}", run, other.address());
             }
         } catch (IOException e) {
-            LOG.warn("run {} goes on without the copy of {}: {}", run, other.address(), e.toString());
+            LOG.warn("run {} resumes without the copy of {}: {}", run, other.address(), e.toString());
         }
     }
 }

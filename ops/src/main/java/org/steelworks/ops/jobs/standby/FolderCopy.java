@@ -55,7 +55,7 @@ final class FolderCopy {
         FileFacts own = ownLedger(run);
         List<FileFacts> files = all(run, false);
         if (isAhead(own, ledger(files))) {
-            throw new IOException("the copy of " + run + " here has later steps, and stays as it is");
+            throw new IOException("the copy of " + run + " here has later steps and is left unchanged");
         }
         try (FolderLock lock = lock(run)) {
             for (FileFacts file : files) {
@@ -170,7 +170,7 @@ final class FolderCopy {
             Path aside = to.resolveSibling(to.getFileName() + UNFINISHED);
             Files.deleteIfExists(aside);
             if (!add(run + "/" + file.name(), aside, file.bytes())) {
-                throw new IOException(run + "/" + file.name() + " was written anew while it was copied");
+                throw new IOException(run + "/" + file.name() + " was rewritten while it was copied");
             }
             Files.move(aside, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         }
@@ -210,7 +210,7 @@ final class FolderCopy {
             Files.createDirectories(part.getParent());
             if (!add(run + "/" + file.name(), part, file.bytes())) {
                 delete(aside);
-                throw new IOException(run + "/" + file.name() + " was written anew while it was copied");
+                throw new IOException(run + "/" + file.name() + " was rewritten while it was copied");
             }
             Files.setLastModifiedTime(part, FileTime.fromMillis(file.modifiedMs()));
         }

@@ -104,7 +104,7 @@ final class JobsFolder implements Source {
     @Override
     public List<FileFacts> files(String run, boolean within, String after) throws IOException {
         if (book.isCatchingUp(run)) {
-            throw new IOException(run + " is being compared with the copies of others");
+            throw new IOException(run + " is being compared with the copies on other nodes");
         }
         Path folder = resolve(run);
         TreeMap<String, FileFacts> files = new TreeMap<>();

@@ -64,7 +64,7 @@ public record UploadPeers(ActorSystem<?> system, ActorRef<ToHost> own) implement
                     return;
                 }
             } catch (IOException e) {
-                LOG.debug("{} does not give upload {}", other.path().address(), upload.id(), e);
+                LOG.debug("{} does not provide upload {}", other.path().address(), upload.id(), e);
             }
         }
     }

@@ -39,7 +39,7 @@ final class Scrubber {
                     Optional<CheckpointScrub.Fault> fault = scrub[0] == null ? Optional.empty() : scrub[0].next();
                     fault.ifPresent(found);
                 } catch (IOException e) {
-                    context.getLog().warn("the checkpoints in {} cannot be looked at: {}", checkpoints, e.toString());
+                    context.getLog().warn("the checkpoints in {} cannot be checked: {}", checkpoints, e.toString());
                 }
                 return Behaviors.same();
             });

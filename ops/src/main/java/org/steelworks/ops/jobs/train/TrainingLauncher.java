@@ -242,7 +242,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             if (waiting.isFull()) {
                 change.replyTo()
                         .tell(DataAnswers.refused(
-                                new IOException("too many changes of the data wait already: try later")));
+                                new IOException("too many data changes are already queued: try again later")));
             } else {
                 waiting.stash(asked);
             }
@@ -283,7 +283,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
     private Behavior<Message> onPostStop() {
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
-                + " ended before the change was kept: ask again, what was kept already is refused then"));
+                + " ended before the change was stored: repeat the request; a change that was already stored"
+                + " will be refused"));
         if (changing != null) {
             changing.replyTo().tell(ended);
         }

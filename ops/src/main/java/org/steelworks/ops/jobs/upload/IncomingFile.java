@@ -70,7 +70,7 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
         }
         throw new UploadRefused(
                 Reason.BROKEN_OFF,
-                "the transfer broke off after " + position + " of " + bytes + " bytes: " + why,
+                "the transfer was interrupted after " + position + " of " + bytes + " bytes: " + why,
                 "Send the rest from that offset");
     }
 }

@@ -54,7 +54,7 @@ public record UploadManifest(List<Entry> files) {
             json = in.readNBytes(MAX_JSON + 1);
         } catch (IOException e) {
             throw new UploadRefused(
-                    Reason.BROKEN_OFF, "the list of files broke off: " + e.getMessage(), "Send it again");
+                    Reason.BROKEN_OFF, "the list of files was truncated: " + e.getMessage(), "Send it again");
         }
         if (json.length > MAX_JSON) {
             throw invalid("the list of files is larger than " + ByteSize.text(MAX_JSON), "Send fewer, larger files");

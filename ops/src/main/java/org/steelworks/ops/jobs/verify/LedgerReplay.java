@@ -190,9 +190,9 @@ public final class LedgerReplay {
         Path folder = folder(dir);
         LedgerReplay replay = new LedgerReplay(spec(folder), folder, checkpoints, null);
         if (checkpoints != null && !Files.isDirectory(checkpoints)) {
-            throw new NoSuchFileException(checkpoints
-                    + ": there is no such folder; it is beside the run's own checkpoints, so let this machine see"
-                    + " the whole folder of the run");
+            throw new NoSuchFileException(
+                    checkpoints + ": there is no such folder; it is beside the run's own checkpoints, so this machine"
+                            + " needs access to the whole run folder");
         }
         List<ReplayPlan.Part> parts = parts(dir, checkpoints, from, to);
         try (RunData data = RunData.open(replay.spec, folder);
@@ -213,14 +213,14 @@ public final class LedgerReplay {
     private static Path folder(Path dir) throws NoSuchFileException {
         Path folder = dir.toAbsolutePath().normalize();
         if (!Files.isDirectory(folder)) {
-            throw new NoSuchFileException(dir + ": there is no such folder; give the folder of a run");
+            throw new NoSuchFileException(dir + ": there is no such folder; specify the folder of a run");
         }
         return folder;
     }
 
     private static long last(Path dir, long from, Long to, long recorded) throws NoSuchFileException {
         if (recorded == 0) {
-            throw new NoSuchFileException(dir + ": its ledger has no step yet; let the run take one first");
+            throw new NoSuchFileException(dir + ": its ledger has no step yet; wait until the run has completed one");
         }
         long last = to == null ? recorded : to;
         if (from < 1 || from > last || last > recorded) {
@@ -234,7 +234,8 @@ public final class LedgerReplay {
         Path recipe = folder.resolve(RunFolder.RECIPE);
         if (!Files.isRegularFile(recipe)) {
             throw new NoSuchFileException(
-                    recipe + ": there is no such file; a run writes it at its start, so is this the folder of one?");
+                    recipe + ": there is no such file; a run writes it when it starts, so check that this"
+                            + " is a run's folder");
         }
         RunSpec asked = RunRecipes.reader()
                 .read(recipe, new Overrides(List.of(), Map.of()))
@@ -284,7 +285,7 @@ public final class LedgerReplay {
                 Optional<String> foreign = foreign(start, work.fingerprint());
                 if (foreign.isPresent() && some) {
                     listener.note("steps " + part.from() + " to " + part.to() + " are of chapter "
-                            + part.chapter().number() + " and passed over: " + foreign.get());
+                            + part.chapter().number() + " and were skipped: " + foreign.get());
                     continue;
                 }
                 foreign.ifPresent(listener::note);
@@ -358,8 +359,8 @@ public final class LedgerReplay {
     }
 
     private static String passedOver(Chapter chapter, long from, long to) {
-        return "steps " + from + " to " + to + " are passed over: the checkpoint of step " + chapter.step()
-                + " that chapter " + chapter.number() + " began with is not kept any more";
+        return "steps " + from + " to " + to + " are skipped: the checkpoint of step " + chapter.step()
+                + " that chapter " + chapter.number() + " began with is no longer kept";
     }
 
     private static Optional<String> foreign(Start start, Fingerprint here) {
@@ -368,8 +369,9 @@ public final class LedgerReplay {
         }
         return start.fingerprint()
                 .difference(here)
-                .map(item -> "on this machine " + item + ", so the bits may differ although the run is sound:"
-                        + " verify where the fingerprint is the run's");
+                .map(item -> "on this machine " + item
+                        + ", so the bits may differ although the run is correct: verify on a machine with the"
+                        + " run's fingerprint");
     }
 
     /** The first difference in the range, or null. Steps before the range are computed, and noted where they differ. */

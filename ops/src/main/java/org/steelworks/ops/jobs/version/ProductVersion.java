@@ -18,7 +18,7 @@ public record ProductVersion(String product, String build, String libtorch, Stri
     public static ProductVersion read() {
         try (InputStream in = ProductVersion.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
-                throw new IOException("resource " + RESOURCE + " is missing from this build: build it again");
+                throw new IOException("resource " + RESOURCE + " is missing from this build: rebuild Steelworks");
             }
             Properties written = new Properties();
             written.load(in);

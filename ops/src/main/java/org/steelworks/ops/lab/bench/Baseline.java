@@ -37,7 +37,7 @@ public enum Baseline {
         return Arrays.stream(values())
                 .filter(rival -> rival.key.equals(key))
                 .findAny()
-                .orElseThrow(() -> new IllegalArgumentException("--against " + key + ": known are "
+                .orElseThrow(() -> new IllegalArgumentException("--against " + key + ": the known baselines are "
                         + Arrays.stream(values()).map(Baseline::key).collect(Collectors.joining(", "))));
     }
 

@@ -32,8 +32,8 @@ public record BenchCorpus(Path file, long bytes, long documents) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 JsonNode text = JSON.readTree(line).path("text");
                 if (!text.isTextual()) {
-                    throw new BenchFailure(file + " line " + (documents + 1) + ": has no key \"text\" with a text;"
-                            + " give one {\"text\": …} a line");
+                    throw new BenchFailure(file + " line " + (documents + 1)
+                            + ": has no key \"text\" with a string; write one {\"text\": …} per line");
                 }
                 bytes += text.textValue().getBytes(StandardCharsets.UTF_8).length;
                 documents++;

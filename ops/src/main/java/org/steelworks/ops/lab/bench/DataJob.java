@@ -68,7 +68,7 @@ interface DataJob {
             }
             Run there = beside.join();
             there.output().differenceFrom(run.output(), "the first").ifPresent(difference -> {
-                throw new BenchFailure("of two processes at the same time the second " + difference);
+                throw new BenchFailure("the second of two concurrent processes " + difference);
             });
             double seconds = Math.max(run.seconds(), there.seconds());
             return new Run(seconds / 2, Math.max(run.peakBytes(), there.peakBytes()), run.output());

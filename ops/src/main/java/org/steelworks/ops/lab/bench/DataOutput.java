@@ -130,8 +130,8 @@ record DataOutput(String of, List<Digest128> items) {
         }
         return Optional.of(String.format(
                 Locale.ROOT,
-                "computes something else than %s: %,d %s instead of %,d, %,d of them are not among those of %s, %,d of %s are"
-                        + " missing; the first difference is at number %,d",
+                "produces different output than %s: %,d %s instead of %,d, %,d of them are not among those"
+                        + " of %s, %,d of %s are missing; the first difference is at number %,d",
                 nameOfOther,
                 items.size(),
                 of,

@@ -45,7 +45,8 @@ public final class EvalBench {
     public EvalBench(
             ModelSpec spec, int questions, int threads, TorchBaseline baseline, int pairs, Consumer<String> progress) {
         if (questions < 2) {
-            throw new BenchFailure("--questions " + questions + ": what questions share shows from the second on");
+            throw new BenchFailure(
+                    "--questions " + questions + ": prefix caching can only be measured from the second question on");
         }
         this.spec = spec;
         this.questions = questions;
@@ -67,8 +68,9 @@ public final class EvalBench {
     /** Measures; every pair asks with nothing remembered. */
     public ObjectNode run(Path folder) throws IOException {
         if (baseline != null && !baseline.programs(folder).contains(RIVAL)) {
-            throw new BenchFailure(baseline.python() + " has no lm-eval with transformers (pip install -r"
-                    + " bench/requirements.txt): name an interpreter that has with --python");
+            throw new BenchFailure(baseline.python()
+                    + " has no lm-eval with transformers (pip install -r bench/requirements.txt): name an"
+                    + " interpreter that has it with --python");
         }
         Path model = UntrainedFolder.write(spec, folder);
         Path exam = Files.createDirectories(folder.resolve("exam"));
@@ -166,7 +168,7 @@ public final class EvalBench {
     static double difference(List<Double> ours, List<Double> theirs) {
         if (ours.size() != theirs.size()) {
             throw new BenchFailure("steel scored " + ours.size() + " letters and lm-eval " + theirs.size()
-                    + ": they were not asked the same; please report it");
+                    + ": they did not get the same questions; please report it");
         }
         double largest = 0;
         for (int letter = 0; letter < ours.size(); letter++) {
@@ -189,7 +191,7 @@ public final class EvalBench {
 
     private void say(int pair, String who, List<Sample> samples) {
         Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s %.0f ms a question, %.0f ms of them processor time"
+        progress.accept("pair %d of %d: %s %.0f ms per question, %.0f ms of CPU time"
                 .formatted(pair, pairs, who, 1e3 * last.seconds / questions, 1e3 * last.processor / questions));
     }
 

@@ -258,7 +258,7 @@ public final class ExchangeProbe implements AutoCloseable {
                 float value = values.get();
                 if (value != mean) {
                     throw new IllegalStateException(
-                            "bucket " + b + " holds " + value + " where the mean " + mean + " belongs");
+                            "bucket " + b + " holds " + value + " where the mean " + mean + " is expected");
                 }
             }
         }

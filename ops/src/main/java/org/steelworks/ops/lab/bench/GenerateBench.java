@@ -173,7 +173,7 @@ public final class GenerateBench {
             }
             ended.await();
         } catch (InterruptedException e) {
-            throw new BenchFailure("interrupted while texts were written");
+            throw new BenchFailure("interrupted during generation");
         }
         long allBegunNs =
                 tokensNs.stream().mapToLong(written -> written.get(0)).max().orElseThrow();
@@ -209,7 +209,7 @@ public final class GenerateBench {
 
     private void say(int pair, String who, List<Sample> samples) {
         Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s reads %.0f and writes %.1f tokens/s"
+        progress.accept("pair %d of %d: %s prefills %.0f and decodes %.1f tokens/s"
                 .formatted(pair, pairs, who, last.prefill, last.decode));
     }
 

@@ -40,7 +40,7 @@ public record ModelTuningBench(
 
     public ModelTuningBench {
         if (steps < 1) {
-            throw new BenchFailure("--steps " + steps + ": at least one is timed");
+            throw new BenchFailure("--steps " + steps + ": at least one step must be timed");
         }
     }
 

@@ -148,7 +148,7 @@ public final class RolloutBench {
             }
             ended.await();
         } catch (InterruptedException e) {
-            throw new BenchFailure("interrupted while answers were written");
+            throw new BenchFailure("interrupted during generation");
         }
     }
 
@@ -205,7 +205,7 @@ public final class RolloutBench {
 
     private void say(int pair, String who, List<Sample> samples) {
         Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s writes %.1f tokens/s, %.1f ms of processor time each"
+        progress.accept("pair %d of %d: %s generates %.1f tokens/s, %.1f ms of CPU time per token"
                 .formatted(pair, pairs, who, rate(last), processorMs(last)));
     }
 

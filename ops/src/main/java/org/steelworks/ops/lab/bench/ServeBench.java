@@ -157,8 +157,9 @@ public final class ServeBench {
 
     private void say(int pair, String who, List<Sample> samples) {
         Sample last = samples.get(samples.size() - 1);
-        progress.accept("pair %d of %d: %s begins after %.0f ms, writes %.1f tokens/s for one client and %.1f for eight"
-                .formatted(pair, pairs, who, 1e3 * last.first, last.one.rate(), last.many.rate()));
+        progress.accept(
+                "pair %d of %d: %s sends the first token after %.0f ms, generates %.1f tokens/s for one client and %.1f for eight"
+                        .formatted(pair, pairs, who, 1e3 * last.first, last.one.rate(), last.many.rate()));
     }
 
     private static void put(ObjectNode node, List<Sample> samples) {

@@ -52,8 +52,8 @@ final class ServeClient {
         for (CompletableFuture<JsonNode> answer : answers) {
             int written = join(answer).at("/usage/completion_tokens").asInt();
             if (written != newTokens) {
-                throw new BenchFailure("the server wrote " + written + " tokens where " + newTokens
-                        + " were asked for: its speed cannot be told; please report it");
+                throw new BenchFailure("the server generated " + written + " tokens where " + newTokens
+                        + " were asked for: its speed cannot be measured; please report it");
             }
         }
         return (System.nanoTime() - startNs) / 1e9;
@@ -100,7 +100,7 @@ final class ServeClient {
         try {
             return JSON.readTree(response.body());
         } catch (IOException e) {
-            throw new BenchFailure("the server's answer is no JSON: " + response.body(), e);
+            throw new BenchFailure("the server's answer is not valid JSON: " + response.body(), e);
         }
     }
 

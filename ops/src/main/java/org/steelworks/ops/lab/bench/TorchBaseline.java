@@ -42,7 +42,7 @@ public record TorchBaseline(String python, Path script) {
         } catch (BenchFailure e) {
             throw new BenchFailure(
                     "the baseline needs Python with torch and numpy (pip install torch==2.7.1 numpy), and " + python
-                            + " has not: name an interpreter that has with --python; " + e.getMessage(),
+                            + " lacks them: name an interpreter that has them with --python; " + e.getMessage(),
                     e);
         }
     }
@@ -110,7 +110,7 @@ public record TorchBaseline(String python, Path script) {
         double theirLoss = measured.path("first_loss").asDouble();
         if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {
             throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss
-                    + " with transformers: they did not train the same, so their rates say nothing");
+                    + " with transformers: they did not do the same training, so their rates cannot be compared");
         }
         return measured;
     }

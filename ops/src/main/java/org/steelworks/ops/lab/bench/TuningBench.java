@@ -49,7 +49,7 @@ public final class TuningBench {
             int pairs,
             Consumer<String> progress) {
         if (steps < 1) {
-            throw new BenchFailure("--steps " + steps + ": at least one is timed");
+            throw new BenchFailure("--steps " + steps + ": at least one step must be timed");
         }
         this.training = new SteelTraining(steel, 1, threads);
         this.spec = spec;
@@ -170,7 +170,7 @@ public final class TuningBench {
     }
 
     private void say(int pair, String who, List<Sample> samples) {
-        progress.accept("pair %d of %d: %s learns %.1f tokens/s"
+        progress.accept("pair %d of %d: %s trains on %.1f tokens/s"
                 .formatted(pair, pairs, who, samples.get(samples.size() - 1).rate));
     }
 

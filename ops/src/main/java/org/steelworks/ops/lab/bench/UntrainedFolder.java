@@ -28,7 +28,7 @@ final class UntrainedFolder {
             try (InputStream in = UntrainedFolder.class.getResourceAsStream(resource)) {
                 if (in == null) {
                     throw new FileNotFoundException(
-                            "resource " + resource + " is missing from this build: build it again");
+                            "resource " + resource + " is missing from this build: rebuild Steelworks");
                 }
                 Files.copy(in, words.resolve(file));
             }

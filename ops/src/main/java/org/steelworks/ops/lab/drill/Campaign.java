@@ -132,7 +132,8 @@ public final class Campaign {
                 if (now() > end) {
                     throw new IOException(String.format(
                             Locale.ROOT,
-                            "the undisturbed run made no %d steps in a row with %d workers within %.0f s: see the logs in the lab's folder",
+                            "the undisturbed run did not complete %d steps in a row with %d workers within"
+                                    + " %.0f s: see the logs in the lab's folder",
                             CALIBRATION_STEPS,
                             count,
                             patienceSeconds));
@@ -253,8 +254,8 @@ public final class Campaign {
     private String refusal(Fault fault) {
         if (fault.kind() != FaultKind.SCALE && troubled.contains(fault.machine())) {
             return fault.machine() == 0
-                    ? "passed over: the database is away already"
-                    : "passed over: the machine is in trouble already";
+                    ? "skipped: the database is already down"
+                    : "skipped: the machine already has a fault";
         }
         boolean takes = fault.kind() == FaultKind.KILL_MACHINE
                 || fault.kind() == FaultKind.KILL_CONTROL
@@ -262,7 +263,7 @@ public final class Campaign {
         // control nodes have the lowest numbers; any number of worker machines may be away
         boolean controlAway = !away.isEmpty() && lab.isControl(away.first());
         return database != null && takes && controlAway && lab.isControl(fault.machine())
-                ? "passed over: machine " + away.first() + " is away, and two of three have to stay"
+                ? "skipped: machine " + away.first() + " is down, and two of three must stay up"
                 : "";
     }
 
@@ -273,7 +274,7 @@ public final class Campaign {
             case KILL_WORKER, HANG_WORKER -> {
                 List<ProcessHandle> workers = lab.workers(machine);
                 if (workers.isEmpty()) {
-                    return "passed over: no worker runs there";
+                    return "skipped: no worker runs there";
                 }
                 if (fault.kind() == FaultKind.KILL_WORKER) {
                     workers.get(0).destroyForcibly();
@@ -303,7 +304,7 @@ public final class Campaign {
                 later(fault, () -> lab.heal(machine));
             }
             case SCALE -> {
-                return scale.to(fault.workers()) ? "" : "passed over: the machine with the jobs does not answer";
+                return scale.to(fault.workers()) ? "" : "skipped: the machine that runs the jobs does not respond";
             }
         }
         return "";

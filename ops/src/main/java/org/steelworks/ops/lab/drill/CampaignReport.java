@@ -95,17 +95,18 @@ public record CampaignReport(
                         seed, meanSeconds, time.seconds(), steps));
         out.append(
                 exact()
-                        ? "<p class=good>Weights, moments and step ledger are those of a run that nothing happened to: <code>"
-                                + hash + "</code>."
-                        : "<p class=bad>The run differs from one that nothing happened to: <code>" + hash
-                                + "</code> and <code>" + calmHash + "</code>.");
+                        ? "<p class=good>Weights, optimizer state and step ledger match those of a run"
+                                + " without faults: <code>" + hash + "</code>."
+                        : "<p class=bad>The run differs from a run without faults: <code>" + hash + "</code> and <code>"
+                                + calmHash + "</code>.");
         out.append(format(
-                "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s, 99 of 100 within %.2f s.",
+                "<p>Effective training time %.1f %%. From a fault to the next decided step: median %.2f s,"
+                        + " 99th percentile %.2f s.",
                 100 * time.effective(), all.median(), all.p99()));
         profile(out);
         histogram(out, Recoveries.seconds(faults));
-        out.append(
-                "<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>99 of 100<th class=n>promised");
+        out.append("<h2>By kind</h2><table><tr><th>fault<th class=n>done<th class=n>median<th class=n>p99<th"
+                + " class=n>promised");
         for (Recoveries.OfKind one : Recoveries.byKind(faults)) {
             out.append(format(
                     "<tr><td>%s<td class=n>%d<td class=n>%.2f s<td class=n>%.2f s<td class=n>%.0f s",
@@ -139,10 +140,10 @@ public record CampaignReport(
 
     private void profile(StringBuilder out) {
         out.append("<h2>Where the time went</h2><table>");
-        share(out, "steps, as long as calm ones", time.useful(), time.seconds());
-        share(out, "steps, beyond that", time.slower(), time.seconds());
+        share(out, "steps, at their normal duration", time.useful(), time.seconds());
+        share(out, "steps, beyond their normal duration", time.slower(), time.seconds());
         share(out, "no step under way", time.stalled(), time.seconds());
-        out.append("</table><h2>What had the processors</h2><table>");
+        out.append("</table><h2>CPU time by use</h2><table>");
         double all =
                 processor.values().stream().mapToDouble(Double::doubleValue).sum();
         processor.forEach((use, seconds) -> share(out, use.words(), seconds, all));
@@ -156,7 +157,7 @@ public record CampaignReport(
     }
 
     private static void histogram(StringBuilder out, List<Double> recoveries) {
-        out.append("<h2>Until the next step</h2><table>");
+        out.append("<h2>Time until the next step</h2><table>");
         double from = 0;
         for (double to : BARS) {
             double low = from;

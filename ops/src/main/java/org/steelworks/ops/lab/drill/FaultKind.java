@@ -5,21 +5,21 @@ import java.util.Locale;
 /** What can be done to a cluster, and what it promises then. */
 public enum FaultKind {
     /** A worker's process ends at once. */
-    KILL_WORKER(2, 40, "the others go on from the last decided step"),
+    KILL_WORKER(2, 40, "the other workers continue from the last decided step"),
     /** A worker's process stands still, and goes on later. */
-    HANG_WORKER(6, 12, "it is left out, and comes back"),
+    HANG_WORKER(6, 12, "it is removed, and rejoins later"),
     /** All processes of a machine end at once; it is started again later. */
-    KILL_MACHINE(5, 12, "the others go on from the last decided step"),
+    KILL_MACHINE(5, 12, "the other workers continue from the last decided step"),
     /** The machine with the jobs ends at once, and is started again later. */
-    KILL_CONTROL(90, 6, "its jobs go on by themselves, on another control node or once it is back"),
+    KILL_CONTROL(90, 6, "its jobs resume automatically, on another control node or once it is back"),
     /** A machine is off the network for a while. */
-    CUT_MACHINE(6, 12, "it is left out, and comes back"),
+    CUT_MACHINE(6, 12, "it is removed, and rejoins later"),
     /** A machine's network is slow for a while. */
-    SLOW_MACHINE(6, 6, "training goes on, more slowly"),
+    SLOW_MACHINE(6, 6, "training continues more slowly"),
     /** The run is to have another number of workers. */
-    SCALE(6, 12, "it goes on with them"),
+    SCALE(6, 12, "training continues with that many workers"),
     /** The database of the jobs ends at once, and is started again later; where there is one. */
-    STOP_DATABASE(6, 8, "training goes on, changes of jobs are refused meanwhile");
+    STOP_DATABASE(6, 8, "training continues; changes to jobs are refused until the database is back");
 
     private final double promisedSeconds;
     private final int weight;

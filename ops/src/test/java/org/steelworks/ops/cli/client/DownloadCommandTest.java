@@ -287,7 +287,7 @@ class DownloadCommandTest {
         Files.write(file, bytes);
         CliRun download = download(run);
         assertDownloaded(download, exported(run.dir()));
-        assertThat(download.err()).contains("step 20 was passed over", "the model of step 10");
+        assertThat(download.err()).contains("step 20 was skipped", "the model of step 10");
     }
 
     @Test

@@ -78,7 +78,7 @@ class EvalCommandTest {
         CliRun unknown = eval("cmmlu,cmlu");
         assertThat(unknown.exitCode()).isEqualTo(2);
         assertThat(unknown.err())
-                .contains("there is no task 'cmlu'; supported are cmmlu, ceval, mmlu, gsm8k, humaneval, ppl");
+                .contains("there is no task 'cmlu'; the supported tasks are cmmlu, ceval, mmlu, gsm8k, humaneval, ppl");
         assertThat(eval("cmmlu", "--limit", 0).exitCode()).isEqualTo(2);
     }
 
@@ -102,8 +102,8 @@ class EvalCommandTest {
 
         assertThat(eval("cmmlu", "--style", "lmeval").err()).contains("there are original and lm-eval");
         assertThat(eval("cmmlu", "--style", "lm-eval", "--chat").exitCode()).isEqualTo(2);
-        assertThat(eval("cmmlu", "--letters", "--chat").err()).contains("take one of the two");
-        assertThat(eval("gsm8k", "--style", "lm-eval").err()).contains("lm-eval's way of asking gsm8k is not there");
+        assertThat(eval("cmmlu", "--letters", "--chat").err()).contains("by letter probabilities: choose one");
+        assertThat(eval("gsm8k", "--style", "lm-eval").err()).contains("the lm-eval style is not available for gsm8k");
         assertThat(eval("mmlu", "--letters").err()).contains("in the style lm-eval only");
     }
 

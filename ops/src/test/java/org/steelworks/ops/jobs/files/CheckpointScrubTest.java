@@ -24,7 +24,7 @@ class CheckpointScrubTest {
         assertThat(scrub.next()).as("step 30").isEmpty();
         assertThat(scrub.next()).hasValueSatisfying(fault -> {
             assertThat(fault.step()).isEqualTo(20);
-            assertThat(fault.reason()).startsWith("the checkpoint of step 20 is damaged and will be passed over: ");
+            assertThat(fault.reason()).startsWith("the checkpoint of step 20 is damaged and will be skipped: ");
         });
         assertThat(scrub.next()).as("step 10").isEmpty();
         assertThat(scrub.next()).as("step 30 again").isEmpty();

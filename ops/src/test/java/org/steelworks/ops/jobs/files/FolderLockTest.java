@@ -23,7 +23,7 @@ class FolderLockTest {
     void shouldKeepTheSystemsLockWhileItIsCheckedAndOthersAreRefused() throws IOException {
         FolderLock lock = FolderLock.take(dir, 3, 0);
         lock.check();
-        assertThatThrownBy(() -> FolderLock.borrow(dir)).hasMessageContaining("has a run that is going on");
+        assertThatThrownBy(() -> FolderLock.borrow(dir)).hasMessageContaining("has a run that is active");
         assertThatThrownBy(() -> FolderLock.take(dir, 4, 0)).hasMessageContaining("is locked");
         assertThat(isLocked()).isTrue();
 

@@ -109,7 +109,7 @@ class FolderRecipeTest {
         leave(RECIPE, "1234", 3);
 
         assertThatThrownBy(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))
-                .hasMessageContaining("the shards or the model's files have other contents");
+                .hasMessageContaining("the shards or the model's files have changed");
     }
 
     @Test

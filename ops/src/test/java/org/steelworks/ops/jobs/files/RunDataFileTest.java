@@ -164,7 +164,7 @@ class RunDataFileTest {
         opened.begin();
         DataFiles.begun(dir).addToStopped(addition('b', 4));
 
-        assertThatThrownBy(opened::begin).hasMessageContaining("data.json").hasMessageContaining("resume it");
+        assertThatThrownBy(opened::begin).hasMessageContaining("data.json").hasMessageContaining("resume the run");
     }
 
     @Test

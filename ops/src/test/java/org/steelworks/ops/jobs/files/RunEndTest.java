@@ -38,12 +38,12 @@ class RunEndTest {
         Instant written = Files.getLastModifiedTime(run.resolve("events.jsonl")).toInstant();
         assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(9)))).isEmpty();
         assertThat(RunEnd.why(run, written.plus(Duration.ofMinutes(11))).orElseThrow())
-                .startsWith("it was broken off");
+                .startsWith("it was interrupted");
 
         event("ended", SUSPENDED);
         assertThat(RunEnd.why(run, Instant.now())).isEmpty();
         assertThat(RunEnd.why(run, Instant.now().plus(Duration.ofMinutes(11))).orElseThrow())
-                .startsWith("its node ended");
+                .startsWith("its node shut down");
 
         Files.writeString(
                 run.resolve("events.jsonl"),

@@ -110,7 +110,7 @@ class AnswerJudgeTest {
                 RewardKeys.of(new ObjectiveSpec(RunKind.GRPO, 0, null, settings("gsm8k", List.of(), false)));
         ObjectNode row = JsonNodeFactory.instance.objectNode();
         assertThat(rule.problem(row)).contains("no field 'answer'");
-        assertThat(rule.problem(row.put("answer", "three"))).contains("'three' is no number");
+        assertThat(rule.problem(row.put("answer", "three"))).contains("'three' is not a number");
         assertThat(rule.problem(row.put("answer", "3"))).isEmpty();
     }
 }

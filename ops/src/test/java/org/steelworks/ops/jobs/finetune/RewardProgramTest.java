@@ -82,9 +82,9 @@ class RewardProgramTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "read line; echo NaN | which is no finite number",
-                "read line; echo good | it printed 'good', which is no number",
-                "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last words: no such column",
+                "read line; echo NaN | which is not a finite number",
+                "read line; echo good | it printed 'good', which is not a number",
+                "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last output: no such column",
                 "sleep 100 | it printed nothing within 1 s"
             })
     void shouldGiveUpAfterThreeTriesWithLastWords(String script, String why) throws IOException {

@@ -35,7 +35,7 @@ class DataOutputTest {
                 .isEmpty();
         assertThat(documents("a", "b", "d").differenceFrom(ours, "steel"))
                 .contains(
-                        "computes something else than steel: 3 documents instead of 4, 1 of them are not among those of"
+                        "produces different output than steel: 3 documents instead of 4, 1 of them are not among those of"
                                 + " steel, 2 of steel are missing; the first difference is at number 3");
         assertThat(documents("b", "a", "b", "c").differenceFrom(ours, "steel"))
                 .as("another order")

@@ -75,6 +75,6 @@ class ModelBenchSystemTest {
         assertThatThrownBy(() -> EvalBench.difference(List.of(-1.0), List.of(Double.NaN)))
                 .isInstanceOf(BenchFailure.class);
         assertThatThrownBy(() -> EvalBench.difference(List.of(-1.0), List.of()))
-                .hasMessageContaining("not asked the same");
+                .hasMessageContaining("did not get the same questions");
     }
 }

@@ -14,7 +14,7 @@ class CampaignReportTest {
     private static final List<Observed> FAULTS = List.of(
             new Observed(new Fault(1, FaultKind.KILL_WORKER, 2, 0, 0), 1.2, 10, 0.8, ""),
             new Observed(new Fault(9, FaultKind.KILL_WORKER, 3, 0, 0), 9.1, 90, 4.5, ""),
-            new Observed(new Fault(12, FaultKind.SCALE, 0, 0, 4), 12, 99, Double.NaN, "passed over: away"));
+            new Observed(new Fault(12, FaultKind.SCALE, 0, 0, 4), 12, 99, Double.NaN, "skipped: away"));
 
     @TempDir
     private Path folder;
@@ -40,7 +40,7 @@ class CampaignReportTest {
         assertThat(json).contains("\"exact\" : true", "\"p50\" : 0.8", "\"p99\" : 4.5", "\"kept\" : false");
         assertThat(json).contains("\"kill_worker\" : {", "\"count\" : 2").doesNotContain("\"scale\" : {");
         assertThat(Files.readString(folder.resolve("campaign.html")))
-                .contains("those of a run that nothing happened to", "87.5 %", "0.80 s", "passed over: away");
+                .contains("match those of a run without faults", "87.5 %", "0.80 s", "skipped: away");
     }
 
     @Test

@@ -45,8 +45,7 @@ class TimeBudgetTest {
             steps(1, 1, 2, 3);
         }
 
-        assertThat(TimeBudget.of(steps, 0, 0, now, List.of(fault(2, "passed over")))
-                        .effective())
+        assertThat(TimeBudget.of(steps, 0, 0, now, List.of(fault(2, "skipped"))).effective())
                 .isEqualTo(1);
     }
 
