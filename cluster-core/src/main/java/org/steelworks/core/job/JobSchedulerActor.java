@@ -2,9 +2,7 @@ package org.steelworks.core.job;
 
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +18,6 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobScheduler.Change;
 import org.steelworks.core.job.JobScheduler.Command;
 import org.steelworks.core.job.JobScheduler.Internal;
@@ -33,8 +30,6 @@ import org.steelworks.core.recipe.RecipeReader;
  * whenever the journal can take a write, so that an outage delays it and loses nothing: {@link #settle}.
  */
 final class JobSchedulerActor extends AbstractBehavior<Command> {
-    private static final int PAGE = 200;
-    private static final int MAX_WAITING = 4096;
     private static final Duration PUBLISH_EVERY = Duration.ofMillis(250);
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final Duration SUSPEND_ANSWER = Duration.ofSeconds(5);
@@ -55,18 +50,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private final TimerScheduler<Command> timers;
     private final JobSettings settings;
-    private final JobChanges changes;
     private final Clock clock;
     private final boolean holds;
     private final Runs runs;
     private final RunRecords records;
     private final JournalLink journal;
+    private final JobRequests requests;
     private final ActorRef<NoticeBoard.Message> notices;
     private final JobWatch watch = new JobWatch();
-    /** What the journal must be able to take first: changes, and reads as long as there are no jobs to show. */
-    private final Deque<Command> waiting = new ArrayDeque<>();
-    /** Jobs whose submit was refused as in doubt, and then turned out to be in the journal. */
-    private final Set<JobId> withdrawn = new HashSet<>();
     /** Jobs that were launched for the first time in this life, and have no run yet. */
     private final Set<JobId> fresh = new HashSet<>();
 
@@ -88,7 +79,6 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         context.setLoggerName(JobScheduler.class);
         this.timers = timers;
         this.settings = settings;
-        this.changes = new JobChanges(settings, recipes, clock);
         this.clock = clock;
         this.holds = holds.getAsBoolean();
         this.runs = new Runs(context, recipes, launcher, settings.database().shared());
@@ -99,6 +89,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 settings.database(),
                 clock,
                 context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
+        this.requests = new JobRequests(new JobChanges(settings, recipes, clock), journal, runs, watch, clock, () -> queueChanged = true);
         this.notices = context.spawnAnonymous(NoticeBoard.create());
         journal.open(0, this.holds);
         timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
@@ -142,7 +133,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(Look.class, this::onLook)
                 .onMessage(Watchers.class, this::onWatchers)
                 .onMessage(Publish.class, publish -> {
-                    watch.publish(id -> table.find(id) == null ? null : view(id));
+                    watch.publish(id -> table.find(id) == null ? null : requests.view(id));
                     return this;
                 })
                 .onSignal(Terminated.class, this::onTerminated)
@@ -168,6 +159,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private void onOpened(JobJournal.Opened opened) {
         boolean first = table == null;
         table = opened.table();
+        requests.opened(table);
         boolean waits = journal.askedWaits();
         JournalLink.Write doubt = journal.opened(table.fence());
         getContext()
@@ -190,7 +182,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (doubt != null && opened.doubtKept()) {
             doubt.then().run();
         } else if (doubt != null && waits) {
-            waiting.addFirst(doubt.asked());
+            requests.retry(doubt.asked());
         }
     }
 
@@ -206,17 +198,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (doubtful != null) {
             doubtful.replyTo().tell(journal.doubt());
         }
-        refuseWaiting();
+        requests.refuseWaiting();
         tellNotice();
         return this;
-    }
-
-    private void refuseWaiting() {
-        if (!journal.accepting()) {
-            List<Command> all = List.copyOf(waiting);
-            waiting.clear();
-            all.forEach(this::handle);
-        }
     }
 
     private void tellNotice() {
@@ -238,30 +222,18 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     /** Does what is due: at most one write at a time, ends of runs first, changes that wait last. */
     private Behavior<Command> settle() {
         while (journal.ready()
-                && !withdraw()
+                && !requests.withdraw()
                 && !recordRegrouping()
                 && !recordEnds()
                 && !recordFirstSteps()
                 && !restart()) {
             startRuns();
-            if (startNext() || waiting.isEmpty()) {
+            if (startNext() || !requests.handleNext()) {
                 break;
             }
-            handle(waiting.poll());
         }
         answerSuspended(false);
         return this;
-    }
-
-    private boolean withdraw() {
-        withdrawn.removeIf(job -> table.find(job) == null);
-        if (withdrawn.isEmpty()) {
-            return false;
-        }
-        List<JobEvent> events = new ArrayList<>();
-        withdrawn.forEach(job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value())));
-        write(events, () -> {});
-        return true;
     }
 
     private boolean recordRegrouping() {
@@ -427,150 +399,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     // ---- requests
 
     private Behavior<Command> onChange(Change change) {
-        if (!journal.accepting() || (journal.ready() && waiting.isEmpty())) {
-            handle(change);
-        } else if (waiting.size() >= MAX_WAITING) {
-            refuse(
-                    change.replyTo(),
-                    Cause.UNAVAILABLE,
-                    MAX_WAITING + " changes of jobs wait already",
-                    "Ask again later");
-        } else {
-            waiting.add(change);
-        }
+        requests.change(change);
         return settle();
     }
 
     private Behavior<Command> onRead(Command read) {
-        if (table == null && journal.accepting() && waiting.size() < MAX_WAITING) {
-            waiting.add(read);
-        } else {
-            handle(read);
-        }
+        requests.read(read);
         return this;
-    }
-
-    /** Makes a change now that the journal can take it, or says why it cannot be made. */
-    private void handle(Command command) {
-        if (command instanceof Change change) {
-            if (journal.ready()) {
-                make(change);
-            } else {
-                change.replyTo().tell(journal.refusal());
-            }
-        } else if (command instanceof JobScheduler.Get get) {
-            get.replyTo().tell(table == null ? journal.refusal() : found(get.job()));
-        } else if (command instanceof JobScheduler.GetRecipe get) {
-            get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
-        } else if (command instanceof JobScheduler.ListJobs list) {
-            list.replyTo().tell(table == null ? journal.refusal() : page(list));
-        } else if (command instanceof JobScheduler.AddData add) {
-            changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo()));
-        } else if (command instanceof JobScheduler.MixData mix) {
-            changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
-        }
-    }
-
-    private void make(Change change) {
-        ChangeRule.Outcome outcome = changes.decide(table, change);
-        if (outcome instanceof ChangeRule.Refuse refused) {
-            change.replyTo().tell(refused.answer());
-        } else if (outcome instanceof ChangeRule.Same same) {
-            if (same.again() != null) {
-                runs.tell(same.job().id(), same.again());
-            }
-            change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
-        } else {
-            ChangeRule.Change made = (ChangeRule.Change) outcome;
-            accept(change, made.job(), made.event(), made.then());
-        }
-    }
-
-    private void accept(Change asked, Job before, JobEvent event, RunCommand then) {
-        JobId id = before.id();
-        journal.write(new JournalLink.Write(
-                List.of(event),
-                () -> {
-                    queueChanged = true;
-                    if (table.find(id) == null) {
-                        JobView last = watch.deleted(before);
-                        watch.forget(last);
-                        answer(asked, new JobAnswer.Accepted(last, false));
-                        return;
-                    }
-                    watch.changed(id);
-                    if (then != null) {
-                        runs.tell(id, then);
-                    }
-                    startAgainWithFewer(id);
-                    answer(asked, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
-                },
-                asked));
-    }
-
-    /** A change that was in doubt for too long has been refused already; a job that came of it nobody expects. */
-    private void answer(Change asked, JobAnswer.Accepted answer) {
-        if (journal.askedWaits()) {
-            asked.replyTo().tell(answer);
-        } else if (answer.created()) {
-            withdrawn.add(answer.job().id());
-        }
-    }
-
-    /** A run that waits for more workers than its job may have now would wait for ever. */
-    private void startAgainWithFewer(JobId id) {
-        Job job = table.find(id);
-        RunSlot slot = runs.find(id);
-        if (slot != null && job.state() == JobState.STARTING && job.minWorkers() < slot.minWorkers()) {
-            runs.forget(id);
-        }
-    }
-
-    private void changeData(JobId id, RunCommand.ChangeData asked) {
-        Job job = table == null ? null : table.find(id);
-        if (table == null) {
-            asked.replyTo().tell(journal.refusal());
-        } else if (job == null) {
-            asked.replyTo().tell(ChangeRule.unknown(id).answer());
-        } else if (!job.trains()) {
-            refuse(
-                    asked.replyTo(),
-                    Cause.INVALID_ARGUMENT,
-                    "a job of kind " + job.kind() + " does not train",
-                    "Change the data of a training job");
-        } else {
-            runs.changeData(job, table.fence(), asked);
-        }
-    }
-
-    private JobAnswer found(JobId id) {
-        return table.find(id) == null ? ChangeRule.unknown(id).answer() : new JobAnswer.Found(view(id));
-    }
-
-    private JobAnswer recipeText(JobId id) {
-        Job job = table.find(id);
-        return job == null ? ChangeRule.unknown(id).answer() : new JobAnswer.RecipeText(job.recipe());
-    }
-
-    private JobAnswer page(JobScheduler.ListJobs list) {
-        long behind = list.after() == null ? 0 : table.order(list.after());
-        int limit = Math.max(1, Math.min(PAGE, list.limit()));
-        List<JobView> page = new ArrayList<>();
-        String next = null;
-        for (Job job : table.all()) {
-            if (job.order() > behind) {
-                if (page.size() == limit) {
-                    next = page.get(limit - 1).id().value();
-                    break;
-                }
-                page.add(view(job.id()));
-            }
-        }
-        return new JobAnswer.Listed(page, next);
-    }
-
-    private static void refuse(ActorRef<JobAnswer> replyTo, Cause cause, String reason, String hint) {
-        replyTo.tell(new JobAnswer.Refused(cause, reason, hint));
     }
 
     private Behavior<Command> onWorkersCounted(JobScheduler.WorkersCounted counted) {
@@ -669,11 +504,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private Behavior<Command> onWatchers(Watchers next) {
         watch.watchers(
-                next.actors(), table.all().stream().map(job -> view(job.id())).toList());
+                next.actors(), table.all().stream().map(job -> requests.view(job.id())).toList());
         return this;
-    }
-
-    private JobView view(JobId id) {
-        return watch.view(table.find(id), table.group(id), runs.find(id));
     }
 }

@@ -1,0 +1,225 @@
+package org.steelworks.core.job;
+
+import java.time.Clock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.job.JobScheduler.Change;
+import org.steelworks.core.job.JobScheduler.Command;
+
+/** Answers the requests to read and change jobs, and queues those that need the journal. Runs in the scheduler's actor. */
+final class JobRequests {
+    private static final int PAGE = 200;
+    private static final int MAX_WAITING = 4096;
+
+    private final JobChanges changes;
+    private final JournalLink journal;
+    private final Runs runs;
+    private final JobWatch watch;
+    private final Clock clock;
+    private final Runnable queueChanged;
+    /** Changes that wait for the journal, and reads that wait until the jobs are loaded. */
+    private final Deque<Command> waiting = new ArrayDeque<>();
+    /** Jobs whose submit was refused as in doubt, and then turned out to be in the journal. */
+    private final Set<JobId> withdrawn = new HashSet<>();
+    /** Null until the journal has been opened. */
+    private JobTable table;
+
+    JobRequests(JobChanges changes, JournalLink journal, Runs runs, JobWatch watch, Clock clock, Runnable queueChanged) {
+        this.changes = changes;
+        this.journal = journal;
+        this.runs = runs;
+        this.watch = watch;
+        this.clock = clock;
+        this.queueChanged = queueChanged;
+    }
+
+    void opened(JobTable jobs) {
+        table = jobs;
+    }
+
+    void change(Change change) {
+        if (!journal.accepting() || (journal.ready() && waiting.isEmpty())) {
+            handle(change);
+        } else if (waiting.size() >= MAX_WAITING) {
+            refuse(change.replyTo(), Cause.UNAVAILABLE, MAX_WAITING + " changes of jobs wait already", "Ask again later");
+        } else {
+            waiting.add(change);
+        }
+    }
+
+    void read(Command read) {
+        if (table == null && journal.accepting() && waiting.size() < MAX_WAITING) {
+            waiting.add(read);
+        } else {
+            handle(read);
+        }
+    }
+
+    /** Puts a change that did not reach the journal at the head of the queue. */
+    void retry(Change change) {
+        waiting.addFirst(change);
+    }
+
+    /** Handles the oldest waiting request; false if there is none. */
+    boolean handleNext() {
+        if (waiting.isEmpty()) {
+            return false;
+        }
+        handle(waiting.poll());
+        return true;
+    }
+
+    void refuseWaiting() {
+        if (!journal.accepting()) {
+            List<Command> all = List.copyOf(waiting);
+            waiting.clear();
+            all.forEach(this::handle);
+        }
+    }
+
+    /** Deletes the withdrawn jobs; true if that started a write. */
+    boolean withdraw() {
+        withdrawn.removeIf(job -> table.find(job) == null);
+        if (withdrawn.isEmpty()) {
+            return false;
+        }
+        List<JobEvent> events = new ArrayList<>();
+        withdrawn.forEach(job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value())));
+        journal.write(new JournalLink.Write(events, () -> {}, null));
+        return true;
+    }
+
+    /** Makes a change now that the journal can take it, or says why it cannot be made. */
+    private void handle(Command command) {
+        if (command instanceof Change change) {
+            if (journal.ready()) {
+                make(change);
+            } else {
+                change.replyTo().tell(journal.refusal());
+            }
+        } else if (command instanceof JobScheduler.Get get) {
+            get.replyTo().tell(table == null ? journal.refusal() : found(get.job()));
+        } else if (command instanceof JobScheduler.GetRecipe get) {
+            get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
+        } else if (command instanceof JobScheduler.ListJobs list) {
+            list.replyTo().tell(table == null ? journal.refusal() : page(list));
+        } else if (command instanceof JobScheduler.AddData add) {
+            changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo()));
+        } else if (command instanceof JobScheduler.MixData mix) {
+            changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
+        }
+    }
+
+    private void make(Change change) {
+        ChangeRule.Outcome outcome = changes.decide(table, change);
+        if (outcome instanceof ChangeRule.Refuse refused) {
+            change.replyTo().tell(refused.answer());
+        } else if (outcome instanceof ChangeRule.Same same) {
+            if (same.again() != null) {
+                runs.tell(same.job().id(), same.again());
+            }
+            change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
+        } else {
+            ChangeRule.Change made = (ChangeRule.Change) outcome;
+            accept(change, made.job(), made.event(), made.then());
+        }
+    }
+
+    private void accept(Change asked, Job before, JobEvent event, RunCommand then) {
+        JobId id = before.id();
+        journal.write(new JournalLink.Write(
+                List.of(event),
+                () -> {
+                    queueChanged.run();
+                    if (table.find(id) == null) {
+                        JobView last = watch.deleted(before);
+                        watch.forget(last);
+                        answer(asked, new JobAnswer.Accepted(last, false));
+                        return;
+                    }
+                    watch.changed(id);
+                    if (then != null) {
+                        runs.tell(id, then);
+                    }
+                    startAgainWithFewer(id);
+                    answer(asked, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
+                },
+                asked));
+    }
+
+    /** A change that was in doubt for too long has been refused already; a job that came of it nobody expects. */
+    private void answer(Change asked, JobAnswer.Accepted answer) {
+        if (journal.askedWaits()) {
+            asked.replyTo().tell(answer);
+        } else if (answer.created()) {
+            withdrawn.add(answer.job().id());
+        }
+    }
+
+    /** A run that waits for more workers than its job may have now would wait for ever. */
+    private void startAgainWithFewer(JobId id) {
+        Job job = table.find(id);
+        RunSlot slot = runs.find(id);
+        if (slot != null && job.state() == JobState.STARTING && job.minWorkers() < slot.minWorkers()) {
+            runs.forget(id);
+        }
+    }
+
+    private void changeData(JobId id, RunCommand.ChangeData asked) {
+        Job job = table == null ? null : table.find(id);
+        if (table == null) {
+            asked.replyTo().tell(journal.refusal());
+        } else if (job == null) {
+            asked.replyTo().tell(ChangeRule.unknown(id).answer());
+        } else if (!job.trains()) {
+            refuse(
+                    asked.replyTo(),
+                    Cause.INVALID_ARGUMENT,
+                    "a job of kind " + job.kind() + " does not train",
+                    "Change the data of a training job");
+        } else {
+            runs.changeData(job, table.fence(), asked);
+        }
+    }
+
+    private JobAnswer found(JobId id) {
+        return table.find(id) == null ? ChangeRule.unknown(id).answer() : new JobAnswer.Found(view(id));
+    }
+
+    private JobAnswer recipeText(JobId id) {
+        Job job = table.find(id);
+        return job == null ? ChangeRule.unknown(id).answer() : new JobAnswer.RecipeText(job.recipe());
+    }
+
+    private JobAnswer page(JobScheduler.ListJobs list) {
+        long after = list.after() == null ? 0 : table.order(list.after());
+        int limit = Math.max(1, Math.min(PAGE, list.limit()));
+        List<JobView> page = new ArrayList<>();
+        String next = null;
+        for (Job job : table.all()) {
+            if (job.order() > after) {
+                if (page.size() == limit) {
+                    next = page.get(limit - 1).id().value();
+                    break;
+                }
+                page.add(view(job.id()));
+            }
+        }
+        return new JobAnswer.Listed(page, next);
+    }
+
+    private static void refuse(ActorRef<JobAnswer> replyTo, Cause cause, String reason, String hint) {
+        replyTo.tell(new JobAnswer.Refused(cause, reason, hint));
+    }
+
+    JobView view(JobId id) {
+        return watch.view(table.find(id), table.group(id), runs.find(id));
+    }
+}
