@@ -1,5 +1,7 @@
 package org.steelworks.data.clean.flow;
 
+import org.steelworks.core.html.Html;
+
 /** A text before and after an operator, with what differs marked. */
 final class ChangedText {
     private ChangedText() {}

@@ -1,5 +1,7 @@
 package org.steelworks.data.clean.flow;
 
+import java.util.Locale;
+import org.steelworks.core.html.Html;
 import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.data.clean.StatisticRange;
@@ -82,13 +84,13 @@ final class Histogram {
                 BAR - 1,
                 height,
                 out ? " class=out" : "",
-                Html.number(low),
-                Html.number(high),
+                number(low),
+                number(high),
                 count);
     }
 
     private static void label(int place, double value, Html page) {
-        page.add("<text x='%d' y='%d'>%s</text>", LEFT + place * BAR, TOP + HEIGHT + 14, Html.number(value));
+        page.add("<text x='%d' y='%d'>%s</text>", LEFT + place * BAR, TOP + HEIGHT + 14, number(value));
     }
 
     private void bound(double value, Html page) {
@@ -99,6 +101,13 @@ final class Histogram {
         double within = (value - Bins.lower(bin)) / (Bins.lower(bin + 1) - Bins.lower(bin));
         long x = Math.round(LEFT + (place(bin) + within) * BAR);
         page.add("<line class=bound x1='%d' y1='%d' x2='%d' y2='%d'/>", x, TOP - 4, x, TOP + HEIGHT);
-        page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, Html.number(value));
+        page.add("<text x='%d' y='11' text-anchor=middle>%s</text>", x, number(value));
+    }
+
+    /** Whole numbers with thousands separators, others with four significant digits. */
+    static String number(double value) {
+        return value == Math.rint(value) && Math.abs(value) < 1e15
+                ? String.format(Locale.ROOT, "%,d", (long) value)
+                : String.format(Locale.ROOT, "%.4g", value).replaceFirst("(\\.[0-9]*?)0+$", "$1");
     }
 }

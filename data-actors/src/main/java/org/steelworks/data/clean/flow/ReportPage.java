@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.flow;
 
+import org.steelworks.core.html.Html;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -179,8 +180,8 @@ final class ReportPage {
             page.add("<p class=muted>Keeps texts whose " + range.statistic() + " is " + within(range) + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
             labels(evidence.labels());
-            near("around " + range.minName() + " " + Html.number(range.min()), evidence.low());
-            near("around " + range.maxName() + " " + Html.number(range.max()), evidence.high());
+            near("around " + range.minName() + " " + Histogram.number(range.min()), evidence.low());
+            near("around " + range.maxName() + " " + Histogram.number(range.max()), evidence.high());
         }
         if (!evidence.examples().isEmpty()) {
             int count = evidence.examples().size();
@@ -200,11 +201,11 @@ final class ReportPage {
     private static String within(StatisticRange range) {
         boolean above = range.min() > -Histogram.NO_BOUND;
         if (range.max() >= Histogram.NO_BOUND) {
-            return above ? "at least " + Html.number(range.min()) : "any";
+            return above ? "at least " + Histogram.number(range.min()) : "any";
         }
         return above
-                ? "from " + Html.number(range.min()) + " to " + Html.number(range.max())
-                : "at most " + Html.number(range.max());
+                ? "from " + Histogram.number(range.min()) + " to " + Histogram.number(range.max())
+                : "at most " + Histogram.number(range.max());
     }
 
     private void duplicate(DuplicatePair pair) {
@@ -251,7 +252,7 @@ final class ReportPage {
         }
         page.add("<details><summary>texts " + title + "</summary>");
         for (Near text : texts) {
-            page.add("<div class=example><div class=muted>" + Html.number(text.value()) + ", "
+            page.add("<div class=example><div class=muted>" + Histogram.number(text.value()) + ", "
                     + (text.kept() ? "kept" : "<span class=gone>dropped</span>") + "; "
                     + place(text.source(), text.index()) + "</div><pre>" + Html.escaped(text.text()) + "</pre></div>");
         }

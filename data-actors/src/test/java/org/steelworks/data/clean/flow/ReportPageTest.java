@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.flow;
 
+import org.steelworks.core.html.Html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;

@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
+
 /**
  * A button that changes something by the API. What became of it, or why nothing did, is shown beside it.
  *

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

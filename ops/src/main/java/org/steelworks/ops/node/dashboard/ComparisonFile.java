@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 
 /** The link that downloads a job's model or results as an archive. */

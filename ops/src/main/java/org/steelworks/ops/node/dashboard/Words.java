@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

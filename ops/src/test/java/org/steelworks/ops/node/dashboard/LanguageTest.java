@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.html.Html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Locale;

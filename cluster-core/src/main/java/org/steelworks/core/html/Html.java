@@ -1,11 +1,16 @@
-package org.steelworks.ops.node.dashboard;
+package org.steelworks.core.html;
 
-/** HTML under construction; all text and attribute values are escaped, whatever they hold. */
-final class Html {
-    private final StringBuilder out = new StringBuilder(8192);
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Builds HTML. Text and attribute values are escaped; only {@link #piece} and {@link #add} take markup. */
+public final class Html {
+    private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0B-\\x1F]");
+
+    private final StringBuilder out = new StringBuilder();
 
     /** Opens an element; attributes come as name, value, name, value, … and a null value leaves the attribute out. */
-    Html open(String tag, String... attributes) {
+    public Html open(String tag, String... attributes) {
         out.append('<').append(tag);
         for (int i = 0; i < attributes.length; i += 2) {
             if (attributes[i + 1] != null) {
@@ -18,25 +23,35 @@ final class Html {
         return this;
     }
 
-    Html close(String tag) {
+    public Html close(String tag) {
         out.append("</").append(tag).append('>');
         return this;
     }
 
-    Html text(String text) {
+    public Html text(String text) {
         escape(text);
         return this;
     }
 
     /** An element that holds text alone. */
-    Html element(String tag, String text, String... attributes) {
+    public Html element(String tag, String text, String... attributes) {
         return open(tag, attributes).text(text).close(tag);
     }
 
     /** A finished piece that needs no escaping: made by this class, or a drawing. */
-    Html piece(String html) {
+    public Html piece(String html) {
         out.append(html);
         return this;
+    }
+
+    /** Appends formatted markup. The values are not escaped: pass text through {@link #escaped}. */
+    public void add(String html, Object... values) {
+        piece(values.length == 0 ? html : String.format(Locale.ROOT, html, values));
+    }
+
+    /** Escapes text from a document. Control characters other than newline and tab become U+FFFD, so that they show. */
+    public static String escaped(String text) {
+        return new Html().text(CONTROL.matcher(text).replaceAll("\uFFFD")).toString();
     }
 
     private void escape(String text) {
