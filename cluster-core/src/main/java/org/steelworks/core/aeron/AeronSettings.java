@@ -76,8 +76,8 @@ public record AeronSettings(
         }
         if (clientTimeoutNs <= CLIENTS_SEEN_NS) {
             throw new IllegalArgumentException(
-                    "steel.aeron.client-timeout must be longer than 1 s, the time between two"
-                            + " looks of the driver at its clients, it is " + clientTimeoutNs + " ns");
+                    "steel.aeron.client-timeout must be longer than 1 s, the interval at which the driver"
+                            + " checks its clients, but it is " + clientTimeoutNs + " ns");
         }
     }
 

@@ -42,7 +42,7 @@ final class CommonFiles {
                 lock.release();
                 removeUnused(file, channel);
             } catch (IOException e) {
-                throw new UncheckedIOException("the shared memory " + file + " cannot be given back: " + e, e);
+                throw new UncheckedIOException("the shared memory " + file + " cannot be released: " + e, e);
             }
         }
     }
@@ -62,7 +62,7 @@ final class CommonFiles {
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
                     removeUnused(file, channel);
                 } catch (NoSuchFileException | OverlappingFileLockException e) {
-                    LOG.debug("{} is another's to remove", file, e);
+                    LOG.debug("{} is left for another process to remove", file, e);
                 }
             }
         }

@@ -68,7 +68,7 @@ final class DataKeys {
                 secrets = now;
             }
         } catch (IllegalArgumentException | UncheckedIOException e) {
-            LOG.debug("The data keys stay as they are", e);
+            LOG.debug("The data keys stay unchanged", e);
         }
     }
 

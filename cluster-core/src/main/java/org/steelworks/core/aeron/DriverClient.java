@@ -54,9 +54,8 @@ final class DriverClient {
         if (aeron.isClosed()) {
             String cause = lastError == null ? "this client was closed" : String.valueOf(lastError.getMessage());
             throw new DataPlaneLost(
-                    "the media driver in " + context.driverFolder() + " is lost for stream "
-                            + context.inbox().stream() + " (" + cause
-                            + "): end this process, its node starts it again",
+                    "the media driver in " + context.driverFolder() + " is lost for stream " + context.inbox().stream()
+                            + " (" + cause + "): stop this process, and its node restarts it",
                     lastError);
         }
     }

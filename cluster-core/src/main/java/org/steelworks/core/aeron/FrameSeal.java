@@ -70,7 +70,7 @@ final class FrameSeal {
         try {
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no AES-GCM", e);
+            throw new IllegalStateException("this Java runtime has no AES-GCM", e);
         }
     }
 

@@ -60,7 +60,7 @@ public final class MediaDriverOwner implements AutoCloseable {
         } catch (IOException e) {
             throw new MediaDriverRefused(
                     "cannot use the Aeron folder " + settings.folder() + " (" + e
-                            + "): steel.aeron.folder must name a writable folder in memory, usually /dev/shm",
+                            + "): steel.aeron.folder must name a writable, memory-backed folder, usually /dev/shm",
                     e);
         }
         MediaDriver driver;

@@ -43,7 +43,7 @@ final class SharedFiles {
                 try {
                     removeIfStale(file);
                 } catch (IOException e) {
-                    LOG.warn("the shared memory {} is left where it is: {}", file, e.toString());
+                    LOG.warn("the shared memory {} is kept: {}", file, e.toString());
                 }
             }
         }

@@ -80,7 +80,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             }
             tell(decision.reason());
         } catch (IOException e) {
-            tell(files.folder() + " does not take a buffer of " + bytes + " bytes: " + e);
+            tell(files.folder() + " cannot hold a buffer of " + bytes + " bytes: " + e);
         }
         return AlignedBuffers.allocate(bytes);
     }
@@ -89,7 +89,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     public CommonBuffer common(String name, long bytes, CommonBuffer.Filler filler) throws IOException {
         SharedSpaceRule.Decision decision = decide(bytes);
         if (!decision.share()) {
-            LOG.info("{} is in memory of this process alone: {}", name, decision.reason());
+            LOG.info("{} is in this process's private memory: {}", name, decision.reason());
             return CommonBuffer.alone(bytes, filler);
         }
         try {
@@ -115,7 +115,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         try {
             return decide(bytes).share();
         } catch (IOException e) {
-            LOG.debug("whether {} has room for {} bytes cannot be seen: {}", files.folder(), bytes, e.toString());
+            LOG.debug("cannot check whether {} has room for {} bytes: {}", files.folder(), bytes, e.toString());
             return false;
         }
     }
@@ -153,7 +153,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     private void tell(String why) {
         if (!told) {
             told = true;
-            LOG.info("items travel as bytes also between workers of this machine: {}", why);
+            LOG.info("items are copied instead of shared between the workers of this machine: {}", why);
         }
     }
 
@@ -167,7 +167,10 @@ final class SharedMemory implements BufferSource, AutoCloseable {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            LOG.warn("the shared memory {} could not be removed; it goes with its node: {}", file, e.toString());
+            LOG.warn(
+                    "the shared memory {} could not be removed; it is removed when its node stops: {}",
+                    file,
+                    e.toString());
         }
     }
 

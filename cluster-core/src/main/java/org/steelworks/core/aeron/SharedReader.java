@@ -91,8 +91,8 @@ final class SharedReader {
 
         RemoteItem.View item(PlaceFrame place, int length) throws IOException {
             if (place.offset() > bytes.capacity() - length) {
-                throw new IOException("its file has " + bytes.capacity() + " bytes, the item has " + length + " from "
-                        + place.offset() + " on");
+                throw new IOException("its file has " + bytes.capacity() + " bytes, but the item has " + length
+                        + " bytes at offset " + place.offset());
             }
             readers++;
             return new MappedItem(this, bytes.slice((int) place.offset(), length), place.edition());

@@ -29,7 +29,7 @@ public final class DigestStream {
     /** Adds the bytes between position and limit; the buffer's position stays. */
     public DigestStream put(ByteBuffer bytes) {
         if (result != null) {
-            throw new IllegalStateException("the digest was asked for already");
+            throw new IllegalStateException("the digest was already computed");
         }
         int at = bytes.position();
         int end = bytes.limit();

@@ -45,7 +45,7 @@ final class ConfigKeys {
 
     String text(String key, String otherwise) {
         if (has(key) && !get(key).isTextual()) {
-            throw bad(key, "a text is expected");
+            throw bad(key, "a string is expected");
         }
         return has(key) ? get(key).asText() : otherwise;
     }

@@ -23,8 +23,8 @@ public record PlaceFrame(long pid, long start, int file, long offset, long editi
 
     public PlaceFrame {
         if (pid < 0 || start < 0 || file < 0 || offset < 0) {
-            throw new IllegalArgumentException(
-                    "process " + pid + " started at " + start + ", file " + file + ", byte " + offset + " is no place");
+            throw new IllegalArgumentException("process " + pid + " started at " + start + ", file " + file + ", byte "
+                    + offset + " is not a valid location");
         }
     }
 

@@ -12,7 +12,7 @@ package org.steelworks.core.generation;
 public record Chapter(long number, long step, Fingerprint fingerprint, String differs) {
     public Chapter {
         if (number < 1 || step < 0 || (number == 1 && step != 0)) {
-            throw new IllegalArgumentException("chapter " + number + " cannot begin behind step " + step);
+            throw new IllegalArgumentException("chapter " + number + " cannot begin after step " + step);
         }
     }
 

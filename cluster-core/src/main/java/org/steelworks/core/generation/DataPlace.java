@@ -13,8 +13,8 @@ public record DataPlace(long step, long generation) {
 
     public DataPlace {
         if (step < 0 || generation < 0) {
-            throw new IllegalArgumentException("changed data come in after step " + step + " in generation "
-                    + generation + ", neither is negative");
+            throw new IllegalArgumentException("changed data takes effect after step " + step + " in generation "
+                    + generation + "; neither may be negative");
         }
     }
 

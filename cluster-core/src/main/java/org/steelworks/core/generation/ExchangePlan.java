@@ -152,11 +152,6 @@ public final class ExchangePlan {
                 .toList();
     }
 
-    /** Whether this member gathers roots of a bucket from others. */
-    public boolean gathers(int member, int bucket) {
-        return generation.primary(bucket) == member || !sums(member, bucket).isEmpty();
-    }
-
     /** Who sends a member the weights of a bucket that it does not hold, or the reduced gradient of one that it holds. */
     public int comesFrom(int member, int bucket) {
         int relay = relay(machines.of(member), bucket);

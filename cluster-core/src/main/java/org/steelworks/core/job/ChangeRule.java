@@ -36,7 +36,7 @@ final class ChangeRule {
             case STARTING, RUNNING ->
                 new Change(job, new JobEvent.StopAsked(table.fence(), nowMs, id), new RunCommand.Stop());
             case STOPPING -> new Same(job, new RunCommand.Stop());
-            case STOPPED, FAILED, SUCCEEDED -> wrongState(job, "It does not run");
+            case STOPPED, FAILED, SUCCEEDED -> wrongState(job, "It is not running");
         };
     }
 
@@ -46,13 +46,13 @@ final class ChangeRule {
             return unknown(resume.job());
         }
         if (job.state() != JobState.STOPPED && job.state() != JobState.FAILED) {
-            return wrongState(job, "Only a stopped or failed job is resumed");
+            return wrongState(job, "Only a stopped or failed job can be resumed");
         }
         for (Job other : table.all()) {
             if (!other.state().ended() && other.dir().equals(job.dir())) {
                 return refuse(
                         Cause.FOLDER_IN_USE,
-                        "job " + other.id() + " works in " + job.dir() + " now",
+                        "job " + other.id() + " is using " + job.dir() + " now",
                         "Stop that job first");
             }
         }

@@ -38,12 +38,12 @@ record Job(
 
     /** See {@link RunKind#trains}. */
     boolean trains() {
-        return RunKind.of(kind).trains();
+        return RunKind.ofJob(kind).trains();
     }
 
     /** Whether it has work of its own; a pipeline waits for its stages, which must find room to run. */
     boolean works() {
-        return RunKind.of(kind) != RunKind.PIPELINE;
+        return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
 
     static Job of(JobEvent.Submitted event, long order) {

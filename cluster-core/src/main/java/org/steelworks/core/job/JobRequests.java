@@ -31,7 +31,8 @@ final class JobRequests {
     /** Null until the journal has been opened. */
     private JobTable table;
 
-    JobRequests(JobChanges changes, JournalLink journal, Runs runs, JobWatch watch, Clock clock, Runnable queueChanged) {
+    JobRequests(
+            JobChanges changes, JournalLink journal, Runs runs, JobWatch watch, Clock clock, Runnable queueChanged) {
         this.changes = changes;
         this.journal = journal;
         this.runs = runs;
@@ -48,7 +49,11 @@ final class JobRequests {
         if (!journal.accepting() || (journal.ready() && waiting.isEmpty())) {
             handle(change);
         } else if (waiting.size() >= MAX_WAITING) {
-            refuse(change.replyTo(), Cause.UNAVAILABLE, MAX_WAITING + " changes of jobs wait already", "Ask again later");
+            refuse(
+                    change.replyTo(),
+                    Cause.UNAVAILABLE,
+                    MAX_WAITING + "  job changes are already waiting",
+                    "Try again later");
         } else {
             waiting.add(change);
         }

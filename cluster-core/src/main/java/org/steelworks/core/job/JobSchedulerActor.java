@@ -89,7 +89,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 settings.database(),
                 clock,
                 context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
-        this.requests = new JobRequests(new JobChanges(settings, recipes, clock), journal, runs, watch, clock, () -> queueChanged = true);
+        this.requests = new JobRequests(
+                new JobChanges(settings, recipes, clock), journal, runs, watch, clock, () -> queueChanged = true);
         this.notices = context.spawnAnonymous(NoticeBoard.create());
         journal.open(0, this.holds);
         timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
@@ -504,7 +505,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private Behavior<Command> onWatchers(Watchers next) {
         watch.watchers(
-                next.actors(), table.all().stream().map(job -> requests.view(job.id())).toList());
+                next.actors(),
+                table.all().stream().map(job -> requests.view(job.id())).toList());
         return this;
     }
 }

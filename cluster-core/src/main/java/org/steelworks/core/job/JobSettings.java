@@ -89,8 +89,9 @@ public record JobSettings(
         Database database = database(jobs.getConfig("database"), nodeDir);
         boolean copied = jobs.getBoolean("copies");
         if (copied && !database.shared()) {
-            throw new IllegalArgumentException("steel.jobs.copies is on, and steel.jobs.database is this node's alone:"
-                    + " copies are for several control nodes, which need one PostgreSQL database");
+            throw new IllegalArgumentException(
+                    "steel.jobs.copies is on, but steel.jobs.database is local to this node: copies are for"
+                            + " several control nodes, which need one shared PostgreSQL database");
         }
         return new JobSettings(
                 database,

@@ -98,7 +98,7 @@ public record JobView(
 
     /** See {@link RunKind#trains}. */
     public boolean trains() {
-        return RunKind.of(kind).trains();
+        return RunKind.ofJob(kind).trains();
     }
 
     /** Whether the job is forgotten: the last that watchers hear of it. */

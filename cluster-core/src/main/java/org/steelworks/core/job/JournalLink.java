@@ -213,7 +213,7 @@ final class JournalLink {
             failing = false;
             why = Reason.NONE;
             sinceMs = clock.millis();
-            context.getLog().info("The job journal takes writes again");
+            context.getLog().info("The job journal accepts writes again");
         }
         return done;
     }
@@ -257,7 +257,7 @@ final class JournalLink {
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
                 CompletableFuture.supplyAsync(() -> JournalProbe.fault(database, number, node), blocking()),
-                (fault, error) -> new Probed(error == null ? fault : "cannot be asked: " + error.getMessage()));
+                (fault, error) -> new Probed(error == null ? fault : "cannot be queried: " + error.getMessage()));
     }
 
     /** The database does not serve although nothing was written: the journal is opened again, for as long as it takes. */
@@ -311,7 +311,7 @@ final class JournalLink {
 
         if (!next.equals(why)) {
             why = next;
-            context.getLog().warn("Jobs cannot be changed: {}; running jobs go on", why);
+            context.getLog().warn("Jobs cannot be changed: {}; running jobs continue", why);
         }
     }
 
@@ -343,7 +343,7 @@ final class JournalLink {
 
     /** What whoever waits for the write under way is told. */
     JobAnswer.Refused doubt() {
-        return refused("nobody knows yet whether the change is kept, since " + since() + " " + why);
+        return refused("it is not known yet whether the change was stored, since " + since() + " " + why);
     }
 
     private Instant since() {
@@ -360,6 +360,6 @@ final class JournalLink {
                 (database.kind() == JobSettings.Database.Kind.H2
                                 ? "Free space on its disk"
                                 : "Start the database, or free space on its disk")
-                        + ", then ask again: running jobs go on meanwhile, and repeating a request is harmless");
+                        + ", then try again. Running jobs continue meanwhile, and repeating a request is harmless");
     }
 }

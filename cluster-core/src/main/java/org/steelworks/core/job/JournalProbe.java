@@ -49,7 +49,7 @@ final class JournalProbe {
             tell.setString(2, node);
             return tell.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
         } catch (SQLException e) {
-            return "does not serve: " + DatabaseReason.of(e);
+            return "is unavailable: " + DatabaseReason.of(e);
         }
     }
 

@@ -17,9 +17,9 @@ final class MissingFolderRule {
     static String refusal(String folder, long step, boolean sharedJournal) {
         return sharedJournal && step > 0
                 ? "its folder " + folder
-                        + " is not on the control node that goes on with it: keep runs on storage that all"
-                        + " control nodes see under the same path (steel.jobs.dir), or let them have copies"
-                        + " (steel.jobs.copies), put the folder there, then resume the job"
+                        + " is not on the control node that resumes it. Keep runs on storage that all control nodes"
+                        + " see under the same path (steel.jobs.dir), or turn on copies (steel.jobs.copies). Put the"
+                        + " folder there, then resume the job"
                 : "";
     }
 }

@@ -48,7 +48,7 @@ final class ReviseRule {
             if (!other.state().ended() && other.dir().equals(folder)) {
                 return refuse(
                         Cause.FOLDER_IN_USE,
-                        "job " + other.id() + " (" + other.state() + ") works in " + folder,
+                        "job " + other.id() + " (" + other.state() + ") is using " + folder,
                         "Choose another folder, or stop that job");
             }
         }

@@ -129,7 +129,7 @@ final class Runs {
         } catch (RecipeException e) {
             asked.replyTo()
                     .tell(new JobAnswer.Refused(
-                            JobAnswer.Cause.INVALID_RECIPE, e.getMessage(), "Put back what the recipe needs"));
+                            JobAnswer.Cause.INVALID_RECIPE, e.getMessage(), "Restore the files that the recipe needs"));
         }
     }
 

@@ -51,7 +51,7 @@ final class SubmitRule {
         if (table.in(JobState.QUEUED).size() >= settings.maxQueued()) {
             return refuse(
                     Cause.QUEUE_FULL,
-                    settings.maxQueued() + " jobs wait already",
+                    settings.maxQueued() + " jobs are already queued",
                     "Try again later, or raise steel.jobs.max-queued");
         }
         return null;
@@ -84,7 +84,8 @@ final class SubmitRule {
         try {
             dir = submit.dir() == null ? settings.dir().resolve(id.value()) : Path.of(submit.dir());
         } catch (InvalidPathException e) {
-            return refuse(Cause.INVALID_ARGUMENT, "dir is no path: " + e.getMessage(), "Give an absolute path");
+            return refuse(
+                    Cause.INVALID_ARGUMENT, "dir is not a valid path: " + e.getMessage(), "Give an absolute path");
         }
         if (!dir.isAbsolute()) {
             return refuse(Cause.INVALID_ARGUMENT, "dir '" + dir + "' is relative", "Give an absolute path");
@@ -94,7 +95,7 @@ final class SubmitRule {
             if (!other.state().ended() && other.dir().equals(folder)) {
                 return refuse(
                         Cause.FOLDER_IN_USE,
-                        "job " + other.id() + " (" + other.state() + ") already works in " + folder,
+                        "job " + other.id() + " (" + other.state() + ") is already using " + folder,
                         "Choose another folder, or stop that job");
             }
         }

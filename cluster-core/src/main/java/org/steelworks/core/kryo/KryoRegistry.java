@@ -72,7 +72,7 @@ public final class KryoRegistry {
             }
             if (!entry.type().isRecord() && !entry.type().isEnum()) {
                 throw new IllegalArgumentException(
-                        entry.type().getName() + " cannot go over the wire: make it a record or an enum");
+                        entry.type().getName() + " cannot be serialized: make it a record or an enum");
             }
             Class<?> other = byId.put(entry.id(), entry.type());
             if (other != null) {

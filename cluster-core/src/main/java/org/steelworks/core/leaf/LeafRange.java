@@ -4,7 +4,7 @@ package org.steelworks.core.leaf;
 public record LeafRange(int from, int to) {
     public LeafRange {
         if (from < 0 || to < from) {
-            throw new IllegalArgumentException("leaf range [" + from + ", " + to + ") is not one");
+            throw new IllegalArgumentException("leaf range [" + from + ", " + to + ") is not valid");
         }
     }
 

@@ -19,13 +19,13 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         sets = List.copyOf(sets);
         changes = List.copyOf(changes);
         if (sets.size() == 1 && !changes.isEmpty()) {
-            throw new IllegalArgumentException("the weight of a sole set changes nothing, got " + changes);
+            throw new IllegalArgumentException("the weight of a single set has no effect, got " + changes);
         }
         for (int i = 1; i < changes.size(); i++) {
             if (changes.get(i).firstSample() <= changes.get(i - 1).firstSample()) {
-                throw new IllegalArgumentException("weights that count from sample "
-                        + changes.get(i - 1).firstSample() + " on come before others from sample "
-                        + changes.get(i).firstSample() + " on");
+                throw new IllegalArgumentException("weights that apply from sample "
+                        + changes.get(i - 1).firstSample() + " come before others that apply from sample "
+                        + changes.get(i).firstSample());
             }
         }
         mixture(sets, changes);
@@ -34,7 +34,7 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
             for (Segment segment : set.segments()) {
                 if (!keys.add(segment.key())) {
                     throw new IllegalArgumentException("two segments of the data ledger have the key " + segment.key()
-                            + ": their blocks would stand in the same order");
+                            + ": their blocks would have the same order");
                 }
             }
         }

@@ -91,9 +91,9 @@ public final class Mixture {
         for (BigInteger number : whole) {
             sum = sum.add(number.divide(divisor));
             if (sum.bitLength() > SUM_BITS) {
-                throw new IllegalArgumentException("the weights " + weights
-                        + " are in no proportion of whole numbers below 2^" + SUM_BITS
-                        + ": give them fewer digits, or bring them closer to one another");
+                throw new IllegalArgumentException(
+                        "the weights " + weights + " cannot be expressed as a ratio of whole numbers below 2^"
+                                + SUM_BITS + ": give them fewer digits, or bring them closer to one another");
             }
             reduced.add(number.divide(divisor).longValueExact());
         }

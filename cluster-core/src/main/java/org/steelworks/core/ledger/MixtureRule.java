@@ -47,7 +47,7 @@ public final class MixtureRule {
     }
 
     private static AppendRule.Refuse decided(long firstSample, String later) {
-        return new AppendRule.Refuse("behind sample " + firstSample + " " + later
+        return new AppendRule.Refuse("after sample " + firstSample + " " + later
                 + " already: the order of samples that was decided cannot be changed");
     }
 

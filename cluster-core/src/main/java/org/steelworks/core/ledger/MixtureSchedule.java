@@ -30,8 +30,8 @@ public final class MixtureSchedule {
         for (int part = 1; part < parts; part++) {
             WeightChange change = changes.get(part - 1);
             if (change.weights().size() != weights.size() || change.firstSample() < firstSample[part - 1]) {
-                throw new IllegalArgumentException(change + " does not go with a mixture of " + weights.size()
-                        + " sets whose newest weights count from sample " + firstSample[part - 1] + " on");
+                throw new IllegalArgumentException(change + " does not match a mixture of " + weights.size()
+                        + " sets whose newest weights apply from sample " + firstSample[part - 1]);
             }
             firstSample[part] = change.firstSample();
             mixtures[part] = new Mixture(change.weights());

@@ -50,10 +50,9 @@ public final class ReplayRule {
     private static void compareAnswers(List<String> differences, Digest128 recorded, Digest128 replayed) {
         boolean same = recorded.high() == replayed.high();
         if (same && recorded.low() != replayed.low()) {
-            differences.add(
-                    "the model wrote the same answers and they got other rewards, so grpo.reward is no pure function"
-                            + " of prompt and answer: the program draws at random, or depends on a clock, a file or the order of"
-                            + " questions");
+            differences.add("the model generated the same answers but they got different rewards, so grpo.reward is"
+                    + " not a pure function of prompt and answer: the program is random, or depends on a clock,"
+                    + " a file or the order of questions");
         } else {
             compare(differences, "digest of answers", recorded, replayed);
         }

@@ -22,7 +22,7 @@ public record Segment(long firstSample, long carried, long key, List<ShardEntry>
                     + firstSample + " and " + carried);
         }
         if (shards.isEmpty()) {
-            throw new IllegalArgumentException("a segment brings at least one shard");
+            throw new IllegalArgumentException("a segment needs at least one shard");
         }
         shards = List.copyOf(shards);
     }

@@ -14,7 +14,8 @@ public record WeightChange(long firstSample, List<Long> weights) {
         weights = List.copyOf(weights);
         new Mixture(weights);
         if (firstSample < 0) {
-            throw new IllegalArgumentException("weights count from sample " + firstSample + " on, samples from 0");
+            throw new IllegalArgumentException(
+                    "weights apply from sample " + firstSample + ", but samples are numbered from 0");
         }
     }
 }

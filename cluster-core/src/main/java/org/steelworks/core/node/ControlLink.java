@@ -27,7 +27,8 @@ public final class ControlLink {
         if (keyStore.isEmpty()) {
             if (!isLoopback("steel.node.host", host)) {
                 throw new IllegalArgumentException("steel.node.host is " + host
-                        + " and steel.cluster.tls.key-store is empty: beyond loopback nodes speak TLS only");
+                        + " and steel.cluster.tls.key-store is empty: nodes require TLS on addresses other than"
+                        + " loopback");
             }
             return Map.of("pekko.remote.artery.transport", "tcp");
         }
@@ -61,7 +62,8 @@ public final class ControlLink {
                 && !isLoopback(NodeSettings.BIND, bind)
                 && tls.getString("key-store").isEmpty()) {
             throw new IllegalArgumentException(NodeSettings.BIND + " is " + bind
-                    + " and steel.cluster.tls.key-store is empty: beyond loopback nodes speak TLS only");
+                    + " and steel.cluster.tls.key-store is empty: nodes require TLS on addresses other than"
+                    + " loopback");
         }
         return Map.of("pekko.remote.artery.bind.hostname", bind);
     }
@@ -70,7 +72,7 @@ public final class ControlLink {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException(key + " is " + host + ", which has no address", e);
+            throw new IllegalArgumentException(key + " is " + host + ", which cannot be resolved", e);
         }
     }
 }

@@ -54,12 +54,12 @@ final class JournalRule {
 
     private static String difference(String own, String other) {
         if (own.startsWith(COPIED) != other.startsWith(COPIED)) {
-            return "have different settings steel.jobs.copies: set it alike on all control nodes";
+            return "have different values of steel.jobs.copies: set it to the same value on all control nodes";
         }
         if (!own.startsWith(COPIED)) {
             return own.equals(other)
                     ? ""
-                    : "have different folders under steel.jobs.dir: neither could go on with the runs of the other."
+                    : "have different folders under steel.jobs.dir: neither could resume the runs of the other."
                             + " Mount the same storage there on both, or set steel.jobs.copies = on";
         }
         if (own.equals(other)) {
@@ -67,7 +67,7 @@ final class JournalRule {
         }
         return own.split(":")[1].equals(other.split(":")[1])
                 ? ""
-                : "have different paths in steel.jobs.dir: a run goes on in the folder in which it began, so give both"
-                        + " the same path";
+                : "have different paths in steel.jobs.dir: a run resumes in the folder in which it began, so"
+                        + " give both the same path";
     }
 }

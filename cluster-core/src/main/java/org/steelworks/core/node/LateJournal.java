@@ -33,7 +33,7 @@ final class LateJournal {
             if (settings.seedNodes().isEmpty()) {
                 throw e;
             }
-            LOG.warn("{}. The node joins the others meanwhile, and goes on trying", e.getMessage());
+            LOG.warn("{}. The node joins the others meanwhile, and keeps trying", e.getMessage());
             return false;
         }
     }
@@ -54,7 +54,7 @@ final class LateJournal {
                             LOG.info("The job journal answers now");
                             return;
                         } catch (JournalSchema.Away e) {
-                            LOG.debug("The job journal is still away", e);
+                            LOG.debug("The job journal is still unavailable", e);
                         } catch (InterruptedException e) {
                             return;
                         } catch (IllegalStateException e) {

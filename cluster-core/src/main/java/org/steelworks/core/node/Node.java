@@ -141,7 +141,7 @@ public final class Node implements AutoCloseable {
         try {
             what.get(patience.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.info("Node {} goes on starting", node.settings.name());
+            LOG.info("Node {} is still starting", node.settings.name());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             node.leave();
@@ -262,7 +262,7 @@ public final class Node implements AutoCloseable {
         }
         LOG.info("Node {} runs at {}, incarnation {}", settings.name(), next.address(), number);
         next.getWhenTerminated().thenRunAsync(this::ended, renewal).exceptionally(failure -> {
-            LOG.error("Following the end of the node's actor system failed", failure);
+            LOG.error("Handling the termination of the node's actor system failed", failure);
             return null;
         });
     }
@@ -354,7 +354,7 @@ public final class Node implements AutoCloseable {
         CoordinatedShutdown.get(now)
                 .runAll(CoordinatedShutdown.actorSystemTerminateReason())
                 .exceptionally(failure -> {
-                    LOG.warn("Leaving the cluster did not go through in order", failure);
+                    LOG.warn("The node did not leave the cluster cleanly", failure);
                     return Done.getInstance();
                 });
         return closed();

@@ -81,7 +81,8 @@ public record NodeSettings(
         }
         Set<String> roles = new LinkedHashSet<>(node.getStringList("roles"));
         if (roles.isEmpty() || !KNOWN_ROLES.containsAll(roles)) {
-            throw new IllegalArgumentException("steel.node.roles is " + roles + ", it must be some of " + KNOWN_ROLES);
+            throw new IllegalArgumentException(
+                    "steel.node.roles is " + roles + ", it must be one or more of " + KNOWN_ROLES);
         }
         Path dir = Path.of(node.getString("dir")).toAbsolutePath().normalize();
         String host = node.getString("host");
@@ -124,7 +125,7 @@ public record NodeSettings(
         int controlNodes = cluster.getInt("control-nodes");
         if (controlNodes != 1 && controlNodes < 3) {
             throw new IllegalArgumentException("steel.cluster.control-nodes is " + controlNodes
-                    + ", it must be 1 or at least 3: of two, neither is a majority");
+                    + ", it must be 1 or at least 3: with two, neither has a majority alone");
         }
         Map<String, Object> values = new HashMap<>();
         values.put("pekko.remote.artery.canonical.hostname", host);

@@ -46,10 +46,9 @@ final class ProtocolCheck extends JoinConfigCompatChecker {
 
     private static ConfigValidation member(Config joining, Config own) {
         if (!joining.hasPath(PROTOCOL)) {
-            String refusal =
-                    "it runs a version of steel without protocol numbers, which does not say its name either, and"
-                            + " this cluster speaks protocol " + text(own, PROTOCOL)
-                            + ": run the same version on the machine that cannot join";
+            String refusal = "it runs a version of steel without protocol numbers, which does not report its name, and"
+                    + " this cluster speaks protocol " + text(own, PROTOCOL)
+                    + ": run the same version on the machine that cannot join";
             JoinRefusals.add("of an older version", Reason.plain(refusal));
             return invalid(refusal);
         }

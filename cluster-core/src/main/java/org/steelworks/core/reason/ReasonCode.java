@@ -58,7 +58,7 @@ public enum ReasonCode {
     LEAF_RANGES("the largest range has {0} of {1} leaves, and there are {2:subtree root}"),
     MACHINE_ROOTS("{0} machines exchange {1:subtree root}"),
     RANGES_ROTATED("the ranges are rotated by {0}"),
-    BLAMED_BY_ALL("nobody has the frames of member {0}"),
+    BLAMED_BY_ALL("no other member received the frames of member {0}"),
     LINK_BROKEN("after {0} rounds of repair a pair with member {1} is still broken"),
     NOBODY_BLAMED("no single member is at fault, so the same members try again"),
 
@@ -76,7 +76,7 @@ public enum ReasonCode {
     FRAMES_MISSING("no other worker received its data for step {0}"),
     REFUSED("the worker was refused: {0}"),
     FINGERPRINT_DIFFERS("fingerprint item '{0}' is '{1}', the run has '{2}'"),
-    FINGERPRINT_UNKNOWN("neither folder nor journal say which fingerprint the run's steps have"),
+    FINGERPRINT_UNKNOWN("neither the folder nor the journal records the fingerprint of the run's steps"),
     PORT_BLOCKED("nothing arrives at UDP port {0} of {1} from {2}, though the control link works: let it"
             + " through the firewall (steel.node.data-port and one port more for each worker)"),
     MEMORY_TOO_SMALL("its machine has {0} GiB of memory, and a worker of this run needs {1} GiB, however"
@@ -115,7 +115,7 @@ public enum ReasonCode {
     NON_FINITE("step {0} is not finite ({1})"),
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),
-    NON_FINITE_STOPS("{0} twice with the same result, so data or mathematics are at fault;"
+    NON_FINITE_STOPS("{0} twice with the same result, so the data or the computation is at fault;"
             + " train.non_finite is stop. Lower train.optimizer.lr, look at the step's samples, or set"
             + " train.non_finite: skip"),
     NON_FINITE_VARIES("{0} with a different result on each of {1} tries: a device computes wrongly"),
@@ -144,7 +144,7 @@ public enum ReasonCode {
     // Chapters
     CHAPTER("chapter {0} begins after step {1}: {2}"),
     STEPS_RECOMPUTED("the steps since are computed again"),
-    NO_OTHER_FINGERPRINT("no worker has another fingerprint than the run"),
+    NO_OTHER_FINGERPRINT("no worker has a different fingerprint from the run"),
     CHAPTER_POSSIBLE("--new-chapter lets the run continue with such workers, in a new chapter"),
     CHAPTER_NOT_NEEDED("no new chapter begins while workers with the run's fingerprint are there"),
     CHAPTER_PENDING("a new chapter begins with such workers unless one with the run's fingerprint comes within {0} s"),
@@ -231,7 +231,7 @@ public enum ReasonCode {
 
     // The job journal and nodes that cannot join
     JOURNAL_SILENT("the job journal ({0}) does not answer"),
-    JOURNAL_REFUSES("the job journal ({0}) takes no writes: {1}"),
+    JOURNAL_REFUSES("the job journal ({0}) accepts no writes: {1}"),
     JOURNAL_FAULT("the job journal ({0}) {1}"),
     JOURNAL_TAKEN("the job journal ({0}) is kept by the job scheduler of {1} now. If that is another"
             + " cluster, both act on the same jobs: give all control nodes the same steel.cluster.seed-nodes and"
@@ -242,8 +242,8 @@ public enum ReasonCode {
             + " on both machines (steel version)"),
     PROTOCOL_OLDER("{0} speaks protocol {1}, and the cluster an older one, which its control node's log"
             + " names: run the same version of steel on both machines (steel version)"),
-    PROTOCOL_UNNUMBERED("{0} speaks protocol {1}, and the cluster one from before there were numbers: run"
-            + " the same version of steel on both machines (steel version)"),
+    PROTOCOL_UNNUMBERED("{0} speaks protocol {1}, and the cluster one from before there were numbers: run the same"
+            + " version of steel on both machines (steel version)"),
 
     // Workers that may still hold the training state
     AWAITS_HOLDERS("the run waits up to {0} s for {1}, which may hold the state of step {2}; after that"

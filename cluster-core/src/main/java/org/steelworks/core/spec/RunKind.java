@@ -1,5 +1,8 @@
 package org.steelworks.core.spec;
 
+import java.util.Arrays;
+import java.util.Optional;
+
 /**
  * What a recipe asks for ({@code kind}), and what follows from it for a job. Whoever treats kinds differently asks here, or
  * has a {@code switch} over all of them.
@@ -25,14 +28,14 @@ public enum RunKind {
         this.progress = progress;
     }
 
-    /** The kind that a job's journal or another node calls by that word; one that only a newer build knows most likely trains. */
-    public static RunKind of(String key) {
-        for (RunKind kind : values()) {
-            if (kind.key.equals(key)) {
-                return kind;
-            }
-        }
-        return PRETRAIN;
+    /** The kind with this key; empty if this build does not know it. */
+    public static Optional<RunKind> of(String key) {
+        return Arrays.stream(values()).filter(kind -> kind.key.equals(key)).findFirst();
+    }
+
+    /** The kind of a stored job, or of one on another node. A kind that only a newer build knows counts as training. */
+    public static RunKind ofJob(String key) {
+        return of(key).orElse(PRETRAIN);
     }
 
     /** The value in a recipe. */

@@ -449,7 +449,7 @@ class DataPlaneTest {
                 .isInstanceOf(DataPlaneLost.class)
                 .hasMessageContaining(driver.driverFolder().toString())
                 .hasMessageContaining("has been shutdown")
-                .hasMessageContaining("its node starts it again");
+                .hasMessageContaining("its node restarts it");
         assertThatThrownBy(() -> station.send(station, reduced(0), bytes(1, 1))).isInstanceOf(DataPlaneLost.class);
         assertThatThrownBy(() -> station("b", 2, LinkFaults.NONE))
                 .isInstanceOf(DataPlaneLost.class)

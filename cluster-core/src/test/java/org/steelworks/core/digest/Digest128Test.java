@@ -73,7 +73,7 @@ class Digest128Test {
         DigestStream stream = new DigestStream().put(ByteBuffer.wrap(new byte[] {1}));
 
         assertThat(stream.digest()).isEqualTo(stream.digest());
-        assertThatThrownBy(() -> stream.put(ByteBuffer.wrap(new byte[] {1}))).hasMessageContaining("asked for already");
+        assertThatThrownBy(() -> stream.put(ByteBuffer.wrap(new byte[] {1}))).hasMessageContaining("already computed");
     }
 
     private static Digest128 other(byte[] bytes, int length) {

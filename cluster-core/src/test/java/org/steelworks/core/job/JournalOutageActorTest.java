@@ -201,7 +201,7 @@ class JournalOutageActorTest {
 
         Refused refused = (Refused) submit("doubt");
         assertThat(refused.cause()).isEqualTo(Cause.UNAVAILABLE);
-        assertThat(refused.reason()).contains("nobody knows yet");
+        assertThat(refused.reason()).contains("it is not known yet");
         database = Database.SERVES;
         notice(false);
         notice(true);

@@ -64,11 +64,11 @@ class MixtureRuleTest {
         assertThat(MixtureRule.decide(mixed, List.of(3L, 1L), 30)).isInstanceOf(AppendRule.Refuse.class);
         assertThat(MixtureRule.decide(mixed, List.of(1L, 2L), 8))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
-                        .contains("behind sample 8 the weights were changed already"));
+                        .contains("after sample 8 the weights were changed already"));
         DataLedger added = accepted(AppendRule.decide(BEGUN, List.of(shard(1, 'c', 6)), 9));
         assertThat(MixtureRule.decide(added, List.of(3L, 1L), 6))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
-                        .contains("behind sample 6 data were added to set 1 already"));
+                        .contains("after sample 6 data were added to set 1 already"));
         assertThatThrownBy(() -> MixtureRule.decide(BEGUN, List.of(1L, 2L, 3L), 9))
                 .isInstanceOf(IllegalArgumentException.class);
     }
@@ -81,7 +81,7 @@ class MixtureRuleTest {
                         .contains("one shard set"));
         assertThatThrownBy(() -> new DataLedger(one.sets(), List.of(new WeightChange(9, List.of(3L)))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("sole set");
+                .hasMessageContaining("single set");
     }
 
     @Test

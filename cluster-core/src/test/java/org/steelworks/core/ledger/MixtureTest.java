@@ -111,7 +111,7 @@ class MixtureTest {
                 .hasMessageContaining("all weights are 0");
         assertThatThrownBy(() -> Mixture.wholeWeights(List.of(1.0, 1.0e-20)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("[1.0, 1.0E-20] are in no proportion of whole numbers below 2^62");
+                .hasMessageContaining("[1.0, 1.0E-20] cannot be expressed as a ratio of whole numbers below 2^62");
         assertThatThrownBy(() -> new Mixture(List.of())).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new Mixture(List.of(1L, -1L))).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new Mixture(List.of(0L, 0L))).isInstanceOf(IllegalArgumentException.class);

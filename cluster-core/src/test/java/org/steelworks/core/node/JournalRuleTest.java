@@ -66,7 +66,7 @@ class JournalRuleTest {
         assertThat(refusal(path, JournalRule.copied(Path.of("/srv/jobs"), "b2")))
                 .startsWith("control nodes alpha and beta have different paths in steel.jobs.dir");
         assertThat(refusal(path, path)).contains("see the same storage");
-        assertThat(refusal(path, "b2")).contains("have different settings steel.jobs.copies");
-        assertThat(refusal("b2", path)).contains("have different settings steel.jobs.copies");
+        assertThat(refusal(path, "b2")).contains("have different values of steel.jobs.copies");
+        assertThat(refusal("b2", path)).contains("have different values of steel.jobs.copies");
     }
 }

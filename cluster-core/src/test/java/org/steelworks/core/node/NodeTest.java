@@ -329,7 +329,7 @@ class NodeTest {
         assertThatThrownBy(() -> settings(Map.of("steel.node.host", "192.0.2.1")))
                 .hasMessageContaining("TLS");
         assertThatThrownBy(() -> settings(Map.of("steel.cluster.control-nodes", 2)))
-                .hasMessageContaining("neither is a majority");
+                .hasMessageContaining("neither has a majority");
         assertThatThrownBy(() -> settings(Map.of("steel.cluster.seed-nodes", List.of("127.0.0.1:7601"))))
                 .hasMessageContaining("fixed port");
         assertThatThrownBy(() -> settings(Map.of("steel.jobs.database.kind", "oracle")))

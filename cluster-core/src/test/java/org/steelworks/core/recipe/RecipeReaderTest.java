@@ -201,7 +201,8 @@ class RecipeReaderTest {
         assertMixtureRefused("{path: a, weight: -1}", "is -1");
         assertMixtureRefused("{path: a, weight: .inf}", ".inf");
         assertMixtureRefused("{path: a, weight: .nan}", ".nan");
-        assertMixtureRefused("{path: a, weight: 1.0e-30}, {path: b}", "in no proportion of whole numbers");
+        assertMixtureRefused(
+                "{path: a, weight: 1.0e-30}, {path: b}", "cannot be expressed as a ratio of whole numbers");
     }
 
     private void assertMixtureRefused(String sets, String reason) {

@@ -59,7 +59,7 @@ class BackupSystemTest {
             id = trained(node);
             CliRun running = CliRun.of("backup", dir.resolve("node"), "--out", file);
             assertThat(running.exitCode()).isNotZero();
-            assertThat(running.err()).contains("runs: end it first");
+            assertThat(running.err()).contains("is running: stop it first");
 
             CliRun support = CliRun.of("support", dir.resolve("node"), "--out", dir.resolve("support.zip"));
             assertThat(support.exitCode()).as(support.err()).isZero();
@@ -68,7 +68,7 @@ class BackupSystemTest {
         assertThat(file).doesNotExist();
         CliRun saved = CliRun.of("backup", dir.resolve("node"), "--out", file);
         assertThat(saved.exitCode()).as(saved.err()).isZero();
-        assertThat(CliRun.of("restore", file).err()).contains("is there: move it away first");
+        assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
         new DirectoryStore(dir).delete("node");
 
         aDamagedFileIsRefused(file);

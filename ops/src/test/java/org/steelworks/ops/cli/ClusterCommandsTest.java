@@ -144,7 +144,7 @@ class ClusterCommandsTest {
                         .exitCode())
                 .isZero();
         assertThat(steel("token", "create", "--role", "admin", "--name", "王芳").err())
-                .contains("there is a token named '王芳' already");
+                .contains("a token named '王芳' already exists");
         assertThat(steel("token", "create", "--role", "viewer", "--name", "b", "--expires", "soon")
                         .exitCode())
                 .isEqualTo(2);

@@ -66,7 +66,7 @@ class DoctorJoinTest {
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(1);
         assertThat(finding(run, "control node").path("found").asText())
-                .isEqualTo("the way from 127.0.0.1 to 127.0.0.1, TCP port " + controlPort + ", ends at a closed port");
+                .isEqualTo("the way from 127.0.0.1 to 127.0.0.1, TCP port " + controlPort + ", reaches a closed port");
         assertThat(finding(run, "address").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "TCP ports").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "libtorch").path("state").asText())
@@ -84,7 +84,7 @@ class DoctorJoinTest {
             assertThat(finding(run, "address").path("found").asText())
                     .startsWith("the file is for the machine at 192.0.2.7, and this one has ");
             assertThat(finding(run, "TCP ports").path("found").asText())
-                    .startsWith(taken.getLocalPort() + " cannot be had");
+                    .startsWith(taken.getLocalPort() + " cannot be bound");
         }
     }
 

@@ -298,7 +298,7 @@ class RecipeCommandsTest {
         for (JsonNode finding : findings) {
             if (finding.path("item").asText().equals("libtorch")) {
                 assertThat(finding.path("state").asText()).isEqualTo("ok");
-                assertThat(finding.path("found").asText()).startsWith("2.7.1 for the processor");
+                assertThat(finding.path("found").asText()).startsWith("2.7.1 for the CPU");
             }
         }
         assertThat(CliRun.of("doctor").out()).contains("libtorch");

@@ -93,7 +93,7 @@ class RewardSystemTest {
         assertThat(other.exitCode()).isEqualTo(1);
         assertThat(other.err())
                 .contains("step 1 does not repeat the ledger")
-                .contains("grpo.reward is no pure function");
+                .contains("grpo.reward is not a pure function");
     }
 
     private static void metricsAreThoseOfTheAnswers(Path run) throws IOException {

@@ -1,9 +1,9 @@
 package org.steelworks.data.clean.flow;
 
 import java.util.Locale;
-import org.steelworks.core.html.Html;
 import java.util.Map;
 import java.util.TreeMap;
+import org.steelworks.core.html.Html;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.evidence.Bins;
 

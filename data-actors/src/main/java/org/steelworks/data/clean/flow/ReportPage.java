@@ -1,6 +1,5 @@
 package org.steelworks.data.clean.flow;
 
-import org.steelworks.core.html.Html;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -9,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.steelworks.core.html.Html;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;

@@ -1,11 +1,11 @@
 package org.steelworks.data.clean.flow;
 
-import org.steelworks.core.html.Html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.html.Html;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.evidence.Bins;
 import org.steelworks.data.read.unit.UnitTally;

@@ -29,4 +29,9 @@ public record Finding(String item, State state, String found, String advice) {
     static Finding missing(String item, String found, String advice) {
         return new Finding(item, State.MISSING, found, advice);
     }
+
+    /** The item's name on the console. The JSON output keeps the name that earlier releases printed. */
+    public String label() {
+        return item.equals("cage") ? "sandbox" : item;
+    }
 }

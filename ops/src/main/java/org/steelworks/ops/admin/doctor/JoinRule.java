@@ -9,13 +9,13 @@ import java.util.stream.Collectors;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.ops.admin.join.HostPlace;
 import org.steelworks.ops.admin.join.LoopbackRule;
+import org.steelworks.ops.jobs.machine.ByteSize;
 
 /** Decides what will go wrong when a machine joins, and what to do about it. */
 final class JoinRule {
     /** Headers of IPv4 and UDP. */
     private static final int HEADERS = 28;
 
-    private static final long MIB = 1L << 20;
     /** A clock that is further behind than this shows: nobody copies a file to another machine faster. */
     private static final Duration SLIGHT = Duration.ofSeconds(5);
 
@@ -63,7 +63,8 @@ final class JoinRule {
     private static List<Finding> capacity(JoinFacts facts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(Finding.ok(
-                "protocol", WireProtocol.version() + "; steel version on the control node must say the same"));
+                "protocol",
+                WireProtocol.version() + "; steel version on the control node must print the same version"));
         findings.add(mtu(facts.mtu(), facts.needs()));
         findings.add(sharedMemory(facts));
         findings.add(socketBuffer(facts));
@@ -89,10 +90,11 @@ final class JoinRule {
                 ? Finding.missing(
                         "address",
                         "the file is for the machine at " + host + ", and this one has " + place.ownText(),
-                        "make one for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add  --bind 0.0.0.0")
+                        "create a file for this machine:  steel cert node NAME --host ADDRESS;  behind NAT, add "
+                                + " --bind 0.0.0.0")
                 : Finding.missing(
                         "address",
-                        "the file is for the machine " + host + ", a name that has no address here",
+                        "the file is for the machine " + host + ", a name that cannot be resolved here",
                         "add the name to the DNS or to /etc/hosts, or make a file with  --host ADDRESS");
     }
 
@@ -101,13 +103,13 @@ final class JoinRule {
         if (facts.now().isBefore(facts.validFrom())) {
             return Finding.missing(
                     item,
-                    "it is valid from " + facts.validFrom() + " on, and the clock here says " + seconds(facts.now()),
-                    "set the clock of this machine, and look at that of the one where the file was made");
+                    "it is valid from " + facts.validFrom() + ", and the clock here says " + seconds(facts.now()),
+                    "set the clock of this machine, and check the clock of the machine that created the file");
         }
         return facts.now().isAfter(facts.expires())
                 ? Finding.missing(
                         item,
-                        "it ended on " + facts.expires() + ", and the clock here says " + seconds(facts.now()),
+                        "it expired on " + facts.expires() + ", and the clock here says " + seconds(facts.now()),
                         "set the clock, or make a new file:  steel cert node " + node + " --host " + host)
                 : Finding.ok(item, "valid until " + facts.expires());
     }
@@ -121,8 +123,8 @@ final class JoinRule {
                         "clock",
                         says + ", and the file was made at " + seconds(facts.issued())
                                 + ": one of the two clocks is wrong by " + behind.toMinutes() + " min or more",
-                        "have both machines set by NTP, for instance  timedatectl set-ntp true;  a clock that is a day"
-                                + " behind makes the certificate invalid")
+                        "synchronize both machines with NTP, for example  timedatectl set-ntp true;  a clock that"
+                                + " is a day slow makes the certificate invalid")
                 : Finding.ok(
                         "clock",
                         says + ", after the file was made; steel status compares it with the control node's after the"
@@ -146,10 +148,10 @@ final class JoinRule {
                             ? Finding.ok(protocol + " ports", range(own) + " free")
                             : Finding.missing(
                                     protocol + " ports",
-                                    numbers(taken) + " cannot be had: "
+                                    numbers(taken) + " cannot be bound: "
                                             + taken.get(0).failure(),
-                                    "does this node run already, or another program?  ss -lnp  names it; " + OTHER_PORTS
-                                            + " for others"));
+                                    "is this node already running, or does another program use the port?  ss -lnp  shows which; "
+                                            + OTHER_PORTS + " for other ports"));
         }
         return findings;
     }
@@ -172,24 +174,24 @@ final class JoinRule {
             case NO_ADDRESS ->
                 Finding.missing(
                         item,
-                        control.host() + " is a name that has no address here",
+                        control.host() + " is a name that cannot be resolved here",
                         "add the name to the DNS or to /etc/hosts");
             case NO_WAY ->
                 Finding.missing(
                         item,
-                        "there is no way " + way + ": " + control.detail(),
+                        "there is no route " + way + ": " + control.detail(),
                         "check the network:  ip route get " + control.host());
             case SILENT ->
                 Finding.missing(
                         item,
                         "no answer " + way + ": " + control.detail(),
-                        "is that machine on? Else let TCP port " + control.port() + " through every firewall between "
-                                + control.from() + " and " + control.host());
+                        "check that the machine is running, and allow TCP port " + control.port()
+                                + " through every firewall between " + control.from() + " and " + control.host());
             case NOTHING_LISTENS ->
                 Finding.missing(
                         item,
-                        "the way " + way + ", ends at a closed port",
-                        "start  steel node --join  there first; where it runs, a firewall refuses the port");
+                        "the connection " + way + ", reaches a closed port",
+                        "start  steel node --join  there first; if it is already running, a firewall rejects the port");
             default -> Finding.ok(item, to + " can be reached from " + control.from());
         };
     }
@@ -201,14 +203,14 @@ final class JoinRule {
             case OTHER_AUTHORITY ->
                 Finding.missing(
                         item,
-                        at + " belongs to another cluster: its certificate is of another authority",
-                        "all files of a cluster come from one  steel cert init;  make this machine's anew where the"
-                                + " control node's was made");
+                        at + " belongs to another cluster: its certificate was signed by another authority",
+                        "all join files of a cluster come from one  steel cert init;  create this machine's file"
+                                + " again where the control node's file was created");
             case OTHER_HOST ->
                 Finding.missing(
                         item,
-                        "what answers at " + at + " has the certificate of another address: " + control.detail(),
-                        "start the control node with the file that is for its machine");
+                        "the server at " + at + " has the certificate of another address: " + control.detail(),
+                        "start the control node with the join file for its own machine");
             case OUT_OF_TIME ->
                 Finding.missing(
                         item,
@@ -218,14 +220,14 @@ final class JoinRule {
                 Finding.missing(
                         item,
                         at + " refuses this machine's certificate: " + control.detail(),
-                        "compare  date -u  on both machines, and make this machine's file anew where the control"
-                                + " node's was made");
+                        "compare  date -u  on both machines, and create this machine's file again where the"
+                                + " control node's file was created");
             case NO_TLS ->
                 Finding.missing(
                         item,
-                        "what answers at " + at + " speaks no TLS: " + control.detail(),
-                        "another program listens there, or a node that was started without a file of steel cert");
-            default -> Finding.ok(item, at + " and this machine take one another's certificates");
+                        "the server at " + at + " does not use TLS: " + control.detail(),
+                        "another program listens there, or a node that was started without a join file");
+            default -> Finding.ok(item, at + " and this machine accept each other's certificates");
         };
     }
 
@@ -234,32 +236,34 @@ final class JoinRule {
         String need = "steel.aeron.udp-mtu makes packets of " + packet;
         if (mtu == 0) {
             return Finding.warning(
-                    "MTU", "not known without the interface; " + need, "the interface must take packets of that size");
+                    "MTU",
+                    "unknown, because the network interface is unknown; " + need,
+                    "the interface must accept packets of that size");
         }
         return mtu < packet
                 ? Finding.missing(
                         "MTU",
-                        "the interface takes packets of " + mtu + " bytes, and " + need,
+                        "the interface accepts packets of " + mtu + " bytes, and " + need,
                         "raise the interface's MTU, or lower steel.aeron.udp-mtu on all machines")
                 : Finding.ok("MTU", mtu + " bytes; " + need);
     }
 
     private static Finding sharedMemory(JoinFacts facts) {
         JoinFacts.Needs needs = facts.needs();
-        String need = "the node's streams need " + mib(needs.sharedBytes());
+        String need = "the node's streams need " + ByteSize.text(needs.sharedBytes());
         if (facts.sharedFree() < 0) {
             return Finding.missing(
                     "stream memory",
                     needs.sharedFolder() + " does not exist, and " + need,
-                    "steel.aeron.folder must name a folder in memory");
+                    "steel.aeron.folder must name a memory-backed folder");
         }
         return facts.sharedFree() < needs.sharedBytes()
                 ? Finding.missing(
                         "stream memory",
-                        needs.sharedFolder() + " has " + mib(facts.sharedFree()) + " free, and " + need,
-                        "mount it larger, for instance  mount -o remount,size=2g " + needs.sharedFolder()
-                                + ",  or take fewer --workers")
-                : Finding.ok("stream memory", mib(facts.sharedFree()) + " free; " + need);
+                        needs.sharedFolder() + " has " + ByteSize.text(facts.sharedFree()) + " free, and " + need,
+                        "mount it larger, for example  mount -o remount,size=2g " + needs.sharedFolder()
+                                + ",  or use fewer --workers")
+                : Finding.ok("stream memory", ByteSize.text(facts.sharedFree()) + " free; " + need);
     }
 
     private static Finding socketBuffer(JoinFacts facts) {
@@ -267,13 +271,9 @@ final class JoinRule {
         return facts.socketBuffer() < asked
                 ? Finding.warning(
                         "UDP buffers",
-                        "the kernel gives " + (facts.socketBuffer() >> 10) + " KiB of the " + (asked >> 10)
-                                + " KiB that steel.aeron.socket-buffer asks for: slower between machines",
+                        "the kernel grants " + (facts.socketBuffer() >> 10) + " KiB of the " + (asked >> 10)
+                                + " KiB that steel.aeron.socket-buffer asks for: transfers between machines will be slower",
                         "sysctl -w net.core.rmem_max=" + asked + " net.core.wmem_max=" + asked)
                 : Finding.ok("UDP buffers", (asked >> 10) + " KiB");
-    }
-
-    private static String mib(long bytes) {
-        return bytes / MIB + " MiB";
     }
 }

@@ -44,7 +44,7 @@ public final class MachineCheck {
         List<Finding> findings = worker();
         findings.add(port());
         findings.add(chromium());
-        findings.add(cage());
+        findings.add(sandbox());
         return findings;
     }
 
@@ -59,13 +59,13 @@ public final class MachineCheck {
                 "/dev/shm",
                 Path.of("/dev/shm"),
                 LITTLE_SHARED_MEMORY,
-                "workers exchange gradients there:"
-                        + " mount it larger, for instance  mount -o remount,size=2g /dev/shm"));
+                "workers exchange gradients there: mount it larger, for example  mount -o remount,size=2g"
+                        + " /dev/shm"));
         findings.add(space(
                 "disk here",
                 Path.of("").toAbsolutePath(),
                 LITTLE_DISK,
-                "checkpoints need three times 12 bytes" + " a parameter: free some space or work on another disk"));
+                "checkpoints need 3 x 12 bytes per parameter: free some space or use another disk"));
         findings.add(temporary());
         findings.add(libtorch());
         findings.add(devices());
@@ -89,7 +89,8 @@ public final class MachineCheck {
         String found = ByteSize.text(machine.memoryBytes()) + ", available " + ByteSize.text(machine.availableBytes());
         return machine.availableBytes() >= LITTLE_MEMORY
                 ? new Finding("memory", Finding.State.OK, found, "")
-                : new Finding("memory", Finding.State.WARNING, found, "steel plan RECIPE says what a training needs");
+                : new Finding(
+                        "memory", Finding.State.WARNING, found, "steel plan RECIPE shows what a training run needs");
     }
 
     private static Finding space(String item, Path path, long little, String advice) throws IOException {
@@ -124,8 +125,8 @@ public final class MachineCheck {
             return new Finding(
                     "libtorch",
                     Finding.State.OK,
-                    facts.get("libtorch") + (cuda ? " for CUDA and the processor" : " for the processor")
-                            + ", processor kernels for " + facts.get("cpu.capability"),
+                    facts.get("libtorch") + (cuda ? " for CUDA and the CPU" : " for the CPU") + ", CPU kernels for "
+                            + facts.get("cpu.capability"),
                     "");
         } catch (RuntimeException | LinkageError e) {
             return new Finding("libtorch", Finding.State.MISSING, "cannot be loaded: " + rootCause(e), LIBTORCH_ADVICE);
@@ -171,15 +172,15 @@ public final class MachineCheck {
                     "port " + PORT,
                     Finding.State.WARNING,
                     "in use: " + e.getMessage(),
-                    "another cluster may run there; steel up --port takes another");
+                    "another cluster may be running there; choose another port with steel up --port");
         }
     }
 
     /** Where there can be one, it is made and tried. */
-    private static Finding cage() {
+    private static Finding sandbox() {
         try {
             PythonSandbox.open();
-            return new Finding("cage", Finding.State.OK, "programs that a model writes can be run", "");
+            return new Finding("cage", Finding.State.OK, "code that a model generates can be run", "");
         } catch (IOException e) {
             return new Finding(
                     "cage", Finding.State.WARNING, "none; only steel eval --tasks humaneval needs it", e.getMessage());

@@ -34,7 +34,7 @@ public final class Fleet {
     private static final String UPGRADE =
             """
             cd "$dir"
-            printf '%s  %s\\n' "$sum" "$archive" | sha256sum -c - >/dev/null || { echo "the archive came damaged"; exit 1; }
+            printf '%s  %s\\n' "$sum" "$archive" | sha256sum -c - >/dev/null || { echo "the archive arrived damaged"; exit 1; }
             unpacked=$(mktemp -d unpacking.XXXXXX)
             tar xzf "$archive" -C "$unpacked" || { rm -rf "$unpacked"; echo "unpacking failed: is the disk full?"; exit 1; }
             folder=$release

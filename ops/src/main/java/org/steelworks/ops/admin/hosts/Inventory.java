@@ -48,7 +48,7 @@ public record Inventory(
      */
     public static Inventory read(Path file) throws IOException {
         if (!Files.isRegularFile(file) || Files.size(file) > LARGEST) {
-            throw new IOException("there is no inventory " + file + " of at most a megabyte");
+            throw new IOException("the inventory " + file + " does not exist or is larger than a megabyte");
         }
         Inventory read;
         try {
@@ -56,7 +56,7 @@ public record Inventory(
         } catch (UnrecognizedPropertyException e) {
             throw new IOException(
                     file + ":" + e.getLocation().getLineNr() + ": there is no key '" + e.getPropertyName()
-                            + "'; known here: " + e.getKnownPropertyIds(),
+                            + "'; valid keys: " + e.getKnownPropertyIds(),
                     e);
         } catch (JsonProcessingException e) {
             int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();

@@ -65,7 +65,7 @@ public final class ReadinessSocket implements AutoCloseable {
                 Readiness now = readiness.get();
                 client.write(StandardCharsets.UTF_8.encode(release + now.state() + " " + now.detail()));
             } catch (IOException | IllegalStateException e) {
-                LOG.debug("a question about readiness was not answered", e);
+                LOG.debug("A readiness request was not answered", e);
             }
         }
     }

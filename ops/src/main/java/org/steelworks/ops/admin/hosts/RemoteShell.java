@@ -106,7 +106,7 @@ public final class RemoteShell {
             String text = new String(from.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.waitFor();
             if (code == KILLED) {
-                throw new IOException("it was killed, as happens after " + minutes + " min: " + text.strip());
+                throw new IOException("it was killed; the time limit is " + minutes + " min: " + text.strip());
             }
             if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
                 String why =

@@ -65,7 +65,7 @@ public record Applicant(String name, String host, Integer port, Integer dataPort
         HostPlace place = HostPlace.of(at);
         String advice = ": give --host with an address of this machine (" + place.ownText() + "), or omit it";
         if (!place.here()) {
-            return at + (place.known() ? " is not this machine" : " has no address here") + advice;
+            return at + (place.known() ? " is not this machine" : " cannot be resolved here") + advice;
         }
         return JoinBundle.loopback(at, control)
                 .map(problem -> problem.reason() + advice)

@@ -67,7 +67,7 @@ public final class Authority {
         Path file = folder.resolve(KEY_FILE);
         if (Files.exists(file)) {
             throw new IOException(
-                    folder + " has an authority already: add machines to its cluster with steel cert node,"
+                    folder + " already has a certificate authority: add machines to its cluster with steel cert node,"
                             + " or name another folder with --dir");
         }
         try {
@@ -91,8 +91,8 @@ public final class Authority {
         Path file = folder.resolve(KEY_FILE);
         if (!Files.exists(file)) {
             throw new IOException(
-                    folder + " has no authority: make one with steel cert init --host ADDRESS, or name its folder with"
-                            + " --dir");
+                    folder + " has no certificate authority: create one with steel cert init --host ADDRESS, or name"
+                            + " its folder with --dir");
         }
         try {
             String password = Files.readString(folder.resolve(PASSWORD_FILE)).strip();

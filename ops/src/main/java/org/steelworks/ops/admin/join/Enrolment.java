@@ -184,7 +184,7 @@ public final class Enrolment {
             }
             throw e;
         } catch (IOException e) {
-            throw new IOException(e.getMessage() + ". Repeat the command: it spends no second use", e);
+            throw new IOException(e.getMessage() + ". Repeat the command: that does not count as another use", e);
         }
         Authority.Identity identity = Authority.Identity.of(
                 pair.getPrivate(),

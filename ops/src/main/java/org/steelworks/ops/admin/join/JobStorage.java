@@ -51,10 +51,10 @@ public record JobStorage(
         try {
             uri = new URI(database);
         } catch (URISyntaxException e) {
-            throw refused("is no address: " + e.getReason());
+            throw refused("is malformed: " + e.getReason());
         }
         if (!"postgresql".equals(uri.getScheme()) && !"postgres".equals(uri.getScheme())) {
-            throw refused("is none of PostgreSQL");
+            throw refused("is not a PostgreSQL address");
         }
         // URI does not split an authority that has several hosts
         Matcher authority = AUTHORITY.matcher(Objects.toString(uri.getRawAuthority(), ""));
@@ -99,7 +99,7 @@ public record JobStorage(
     /** Without the address itself, which may have a password. */
     private static IllegalArgumentException refused(String why) {
         return new IllegalArgumentException(
-                "the address of the database " + why + "; it looks like postgresql://USER:PASSWORD@HOST:5432/DATABASE");
+                "the address of the database " + why + "; the format is postgresql://USER:PASSWORD@HOST:5432/DATABASE");
     }
 
     /** Without its secrets. */

@@ -142,17 +142,18 @@ public record JoinBundle(
         JoinBundle bundle;
         try {
             if (Files.size(file) > MOST_BYTES) {
-                throw new IOException(file + " is no file of steel cert node: it is too large");
+                throw new IOException(file + " is not a join file from steel cert node: it is too large");
             }
             bundle = JSON.readValue(file.toFile(), JoinBundle.class);
         } catch (NoSuchFileException e) {
             throw new IOException(file + ": there is no such file; steel cert node writes it", e);
         } catch (JsonProcessingException e) {
-            throw new IOException(file + " is no file of steel cert node, or was cut short on its way here", e);
+            throw new IOException(
+                    file + " is not a join file from steel cert node, or was truncated when it was copied", e);
         }
         if (bundle.format() != FORMAT || bundle.keyStore() == null || bundle.dataKey() == null) {
             throw new IOException(
-                    file + " is of another version of steel: make it anew with steel cert node of this one");
+                    file + " is from another version of steel: create it again with steel cert node of this version");
         }
         return bundle;
     }
@@ -168,7 +169,7 @@ public record JoinBundle(
      */
     public String refusal(Instant now, String bind) throws IOException {
         if (now.isAfter(expires)) {
-            return "its certificate ended on " + expires + " (the clock here says " + now
+            return "its certificate expired on " + expires + " (the clock here says " + now
                     + "): make a new one with steel cert node " + node + " --host " + host;
         }
         String unusable = HostRule.refusal(host);
@@ -181,7 +182,7 @@ public record JoinBundle(
         }
         HostPlace place = HostPlace.of(host);
         if (!place.known()) {
-            return "it is for the machine " + host + ", a name that has no address here";
+            return "it is for the machine " + host + ", a name that cannot be resolved here";
         }
         if (!place.here()) {
             return "it is for the machine at " + host + ", and this one has " + place.ownText()

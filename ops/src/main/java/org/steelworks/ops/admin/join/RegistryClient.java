@@ -90,7 +90,7 @@ record RegistryClient(SSLContext context, List<String> control) {
 
     private static String reason(IOException failure) {
         if (failure instanceof UnknownHostException) {
-            return "its name has no address here";
+            return "its name cannot be resolved here";
         }
         String reason = (failure.getMessage() == null ? "the connection was closed" : failure.getMessage())
                 + " (check that it runs with --join, and that the port is open)";

@@ -142,8 +142,8 @@ public final class NodeBackup {
         } catch (OverlappingFileLockException e) {
             // this process has it
         }
-        throw new IOException(
-                "the node in " + node + " runs: end it first; its runs are saved and go on when it starts again");
+        throw new IOException("the node in " + node
+                + " is running: stop it first; its runs are saved and resume when it starts again");
     }
 
     /** Where a backup was made. */
@@ -151,7 +151,7 @@ public final class NodeBackup {
         try (ZipFile zip = new ZipFile(file.toFile())) {
             ZipEntry place = zip.getEntry(PLACE);
             if (place == null) {
-                throw new IOException(file + " is no backup of a node");
+                throw new IOException(file + " is not a backup of a node");
             }
             try (InputStream in = zip.getInputStream(place)) {
                 return Path.of(new String(in.readAllBytes(), StandardCharsets.UTF_8));
@@ -168,7 +168,7 @@ public final class NodeBackup {
     public static Path restore(Path file, Progress progress) throws IOException {
         Path node = place(file);
         if (Files.exists(node)) {
-            throw new IOException(node + " is there: move it away first; nothing was changed");
+            throw new IOException(node + " already exists: move it away first; nothing was changed");
         }
         Files.createDirectories(node.getParent());
         Path next = node.resolveSibling(node.getFileName() + ".restored");
@@ -181,8 +181,8 @@ public final class NodeBackup {
                 ZipEntry entry = all.nextElement();
                 Path target = next.resolve(entry.getName()).normalize();
                 if (!target.startsWith(next)) {
-                    throw new IOException(file + " names a file outside of the folder, " + entry.getName()
-                            + ": it is no backup that steel made");
+                    throw new IOException(file + " names a file outside the folder, " + entry.getName()
+                            + ": it is not a backup that steel made");
                 }
                 if (entry.isDirectory()) {
                     Files.createDirectories(target);
@@ -205,7 +205,7 @@ public final class NodeBackup {
         try (CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32())) {
             Files.copy(in, target);
             if (in.getChecksum().getValue() != entry.getCrc()) {
-                throw new IOException(entry.getName() + " is damaged in " + zip.getName() + ": take another backup");
+                throw new IOException(entry.getName() + " is damaged in " + zip.getName() + ": use another backup");
             }
         }
         if (entry.getComment() != null) {

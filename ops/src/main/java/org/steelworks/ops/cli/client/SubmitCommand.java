@@ -160,7 +160,7 @@ public final class SubmitCommand implements Callable<Integer> {
     }
 
     private static String place(JsonNode job) {
-        return RunKind.of(job.path("kind").asText()).progress() + " "
+        return RunKind.ofJob(job.path("kind").asText()).progress() + " "
                 + job.path("step").asLong();
     }
 }

@@ -35,7 +35,7 @@ public final class VerifyFollower {
         int dash = word.lastIndexOf('-');
         return dash > 0
                 && word.substring(dash + 1).matches("[0-9]{1,18}")
-                && RunKind.of(word.substring(0, dash)).key().equals(word.substring(0, dash));
+                && RunKind.of(word.substring(0, dash)).isPresent();
     }
 
     /**
@@ -46,7 +46,7 @@ public final class VerifyFollower {
      */
     public int verify(long from, Long to, ProgressLine progress) throws InterruptedException {
         JsonNode trained = client.job(run);
-        if (!RunKind.of(trained.path("kind").asText()).trains()) {
+        if (!RunKind.ofJob(trained.path("kind").asText()).trains()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "job " + run + " is of kind " + trained.path("kind").asText()

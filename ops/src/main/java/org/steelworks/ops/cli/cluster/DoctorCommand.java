@@ -104,7 +104,7 @@ public final class DoctorCommand implements Callable<Integer> {
             ObjectNode node = list.addObject().put("item", finding.item()).put("state", state);
             node.put("found", finding.found()).put("advice", finding.advice());
             if (!json) {
-                out.println(String.format(Locale.ROOT, "%-8s %-14s %s", state, finding.item(), finding.found()));
+                out.println(String.format(Locale.ROOT, "%-8s %-14s %s", state, finding.label(), finding.found()));
                 if (!finding.advice().isEmpty()) {
                     out.println(" ".repeat(24) + finding.advice());
                 }

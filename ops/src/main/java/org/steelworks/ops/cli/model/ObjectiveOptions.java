@@ -66,10 +66,9 @@ final class ObjectiveOptions {
     }
 
     private ObjectiveSpec objective() {
-        RunKind asked = RunKind.of(kind);
-        if (!asked.tunes()) {
-            throw usage("--objective " + kind + ": give sft, dpo or grpo");
-        }
+        RunKind asked = RunKind.of(kind)
+                .filter(RunKind::tunes)
+                .orElseThrow(() -> usage("--objective " + kind + ": give sft, dpo or grpo"));
         for (String option : sets) {
             if (!option.startsWith(kind + ".")) {
                 throw usage("--set " + option + ": "

@@ -37,7 +37,7 @@ final class JobFiles {
         }
         JobFiles files = new JobFiles(models);
         try {
-            files.add(RunKind.of(job.kind()), job.id().value(), new JobFolder(Path.of(job.dir())));
+            files.add(RunKind.ofJob(job.kind()), job.id().value(), new JobFolder(Path.of(job.dir())));
             if (files.contents.files().isEmpty()) {
                 throw nothing(job);
             }

@@ -285,7 +285,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     private void tell() {
         String done = job.state() == JobState.RUNNING
-                ? ", " + RunKind.of(job.kind()).progress() + " " + job.step()
+                ? ", " + RunKind.ofJob(job.kind()).progress() + " " + job.step()
                         + (job.steps() == 0 ? "" : " of " + job.steps())
                 : job.reason().isEmpty() ? "" : ": " + job.reason();
         Reason sentence = ReasonCode.STAGE_PROGRESS.of(

@@ -1,9 +1,9 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.ops.jobs.files.Completions;

@@ -1,8 +1,8 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.List;
 import java.util.function.Predicate;
+import org.steelworks.core.html.Html;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 /** Members, workers, actors and their health. */

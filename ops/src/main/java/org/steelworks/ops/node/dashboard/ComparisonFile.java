@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.html.Html;
 import org.steelworks.eval.compare.Comparison;
 import org.steelworks.eval.compare.Pair;
 import org.steelworks.eval.compare.Shown;

@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
@@ -61,7 +61,7 @@ final class ComparisonPage {
     }
 
     static boolean isEvaluation(JobView job) {
-        return RunKind.of(job.kind()) == RunKind.EVAL;
+        return RunKind.ofJob(job.kind()) == RunKind.EVAL;
     }
 
     private static String path(JobView job) {

@@ -1,10 +1,10 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.eval.compare.ComparedTask;
 import org.steelworks.eval.compare.Comparison;

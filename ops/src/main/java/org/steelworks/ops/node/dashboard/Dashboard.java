@@ -190,7 +190,7 @@ public final class Dashboard {
                 .thenApplyAsync(
                         snapshot -> {
                             JobView job = find(snapshot, call);
-                            if (RunKind.of(job.kind()) == RunKind.EVAL) {
+                            if (RunKind.ofJob(job.kind()) == RunKind.EVAL) {
                                 return page(
                                         call,
                                         200,
@@ -202,7 +202,7 @@ public final class Dashboard {
                                                 scores(job),
                                                 new PageRequest(call.query())));
                             }
-                            if (RunKind.of(job.kind()) == RunKind.VERIFY) {
+                            if (RunKind.ofJob(job.kind()) == RunKind.VERIFY) {
                                 return page(
                                         call,
                                         200,
@@ -240,7 +240,7 @@ public final class Dashboard {
                             if (!ComparisonPage.isEvaluation(job)) {
                                 throw ErrorCode.NO_SUCH_ROUTE
                                         .problem(
-                                                "the job " + job.id() + " evaluates no model",
+                                                "the job " + job.id() + " does not evaluate a model",
                                                 "Compare jobs of kind eval")
                                         .exception();
                             }
@@ -283,7 +283,7 @@ public final class Dashboard {
         try {
             return reader.read(Path.of(job.dir()));
         } catch (IOException e) {
-            LOG.warn("a file of job {} is not shown on its page: {}", job.id(), e.toString());
+            LOG.warn("A file of job {} is not shown on its page: {}", job.id(), e.toString());
             return otherwise;
         }
     }

@@ -1,7 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.function.Consumer;
+import org.steelworks.core.html.Html;
 
 /** What all pages have around them: head, navigation, language switch, live line, footer. */
 final class Frame {

@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
@@ -9,7 +8,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.jobs.machine.ByteSize;
 import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.BuildRule;
 import org.steelworks.ops.node.status.ClusterSnapshot;
@@ -123,7 +124,7 @@ final class MembersSection {
     }
 
     private static String full(long used, long total, String of) {
-        return Words.full((double) used / total, of + Words.bytes(used) + " / " + Words.bytes(total));
+        return Words.full((double) used / total, of + ByteSize.text(used) + " / " + ByteSize.text(total));
     }
 
     private static String disks(NodeFigures node) {
@@ -144,8 +145,8 @@ final class MembersSection {
         for (NodeFigures.Device device : node.devices()) {
             all.append(Words.busy(
                     device.busy(),
-                    device.name() + " " + percent(device.busy()) + ", " + Words.bytes(device.memoryUsed()) + " / "
-                            + Words.bytes(device.memoryTotal())));
+                    device.name() + " " + percent(device.busy()) + ", " + ByteSize.text(device.memoryUsed()) + " / "
+                            + ByteSize.text(device.memoryTotal())));
         }
         return column(all);
     }
@@ -159,6 +160,6 @@ final class MembersSection {
         return Words.busy(
                 busy.getAverage(),
                 words.say("node.devices", devices.size(), Math.round(100 * busy.getMin()), percent(busy.getMax()))
-                        + ", " + Words.bytes(used) + " / " + Words.bytes(total));
+                        + ", " + ByteSize.text(used) + " / " + ByteSize.text(total));
     }
 }

@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
@@ -88,7 +88,7 @@ final class RunPage {
             RunPage page = new RunPage(words, job, snapshot, points, events, html);
             new AttentionSection(html, words, snapshot).of(job);
             page.head();
-            if (RunKind.of(job.kind()) == RunKind.PIPELINE) {
+            if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 page.sections.stages(snapshot, job);
                 page.sections.events(events, Page.ROWS, false, asked);
                 return;

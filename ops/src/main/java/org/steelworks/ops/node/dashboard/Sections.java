@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.jobs.files.Eta;

@@ -1,7 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.util.List;
+import org.steelworks.core.html.Html;
 
 /**
  * A table with a caption and column headings; cells are finished pieces of HTML. On a narrow screen each row is a block

@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -261,15 +261,6 @@ final class Words {
                 .element("span", text)
                 .close("span")
                 .toString();
-    }
-
-    /** Such as {@code 1.5 TB}. */
-    static String bytes(long bytes) {
-        return bytes >= 1_000_000_000_000L
-                ? number(bytes / 1e12, 1) + " TB"
-                : bytes >= 100_000_000_000L
-                        ? number(bytes / 1e9, 0) + " GB"
-                        : bytes >= 1_000_000_000L ? number(bytes / 1e9, 1) + " GB" : number(bytes / 1e6, 0) + " MB";
     }
 
     /** A number with thin groups, such as 1 070 000. */

@@ -105,7 +105,7 @@ public final class AuditLog implements Closeable {
         writer.shutdown();
         try {
             if (!writer.awaitTermination(2, TimeUnit.SECONDS)) {
-                LOG.warn("the end of {} is missing: the disk does not take it", file(0));
+                LOG.warn("The last entries of {} are missing: they could not be written to disk", file(0));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -51,7 +51,8 @@ final class DataRoutes {
         }
         if (paths.isEmpty() || !body.path("paths").isArray()) {
             throw JsonBody.malformed(
-                    "the field paths is missing, empty or no list", "Send {\"paths\": [\"/absolute/path/of/shards\"]}");
+                    "the field paths is missing, empty or not a list",
+                    "Send {\"paths\": [\"/absolute/path/of/shards\"]}");
         }
         String set = body.text("set");
         awaitReading(call);
@@ -81,12 +82,13 @@ final class DataRoutes {
         named.fields().forEachRemaining(field -> {
             if (!field.getValue().isNumber()) {
                 throw JsonBody.malformed(
-                        "the weight of set " + field.getKey() + " is " + field.getValue() + ", no number", WEIGHTS);
+                        "the weight of set " + field.getKey() + " is " + field.getValue() + ", which is not a number",
+                        WEIGHTS);
             }
             weights.put(field.getKey(), field.getValue().doubleValue());
         });
         if (weights.isEmpty()) {
-            throw JsonBody.malformed("the field weights is missing, empty or no object", WEIGHTS);
+            throw JsonBody.malformed("the field weights is missing, empty or not an object", WEIGHTS);
         }
         awaitReading(call);
         return changes.answer(call, "mixture", () -> jobs.ask(

@@ -27,7 +27,8 @@ final class EventStream {
     private static final int READS_PER_SECOND = 100;
 
     private static final ByteString BEAT = ByteString.fromString(": still here\n\n");
-    private static final ByteString TOO_SLOW = ByteString.fromString(": more happened than was read, ask again\n\n");
+    private static final ByteString TOO_SLOW =
+            ByteString.fromString(": too many events were missed, request the state again\n\n");
     private static final ByteString OPENING = ByteString.fromString("retry: 1000\n\n");
     private static final ContentType TYPE = MediaTypes.TEXT_EVENT_STREAM.toContentType();
 

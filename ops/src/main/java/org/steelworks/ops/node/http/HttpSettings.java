@@ -45,8 +45,9 @@ public record HttpSettings(
         Optional<SSLContext> tls = http.getString(TLS_HOST).isEmpty() ? tls(http.getConfig("tls")) : Optional.empty();
         if (tls.isEmpty() && !isLoopback(host)) {
             throw new IllegalArgumentException("steel.http.host is " + host
-                    + " and steel.http.tls.key-store is empty: beyond loopback the API speaks TLS only. Name a PKCS12 file"
-                    + " with the server's key there, or let steel.http.host be 127.0.0.1");
+                    + " and steel.http.tls.key-store is empty: the API requires TLS on addresses other than"
+                    + " loopback. Set it to a PKCS12 file with the server's key, or set steel.http.host to"
+                    + " 127.0.0.1");
         }
         return with(root, host, tls);
     }
@@ -64,12 +65,13 @@ public record HttpSettings(
         }
         if (host.equals(http.getString("host"))) {
             throw new IllegalArgumentException("steel.http.tls.host is " + host
-                    + ", as steel.http.host: leave it empty to have that address speak TLS, or name another");
+                    + ", the same as steel.http.host: leave it empty to use TLS on that address, or give another"
+                    + " address");
         }
         Optional<SSLContext> tls = tls(http.getConfig("tls"));
         if (tls.isEmpty()) {
             throw new IllegalArgumentException("steel.http.tls.host is " + host
-                    + " and steel.http.tls.key-store is empty: name a PKCS12 file with the server's key there");
+                    + " and steel.http.tls.key-store is empty: set it to a PKCS12 file with the server's key");
         }
         return Optional.of(with(root, host, tls));
     }
@@ -93,7 +95,7 @@ public record HttpSettings(
         int value = http.getInt(key);
         if (value < least || value > most) {
             throw new IllegalArgumentException(
-                    "steel.http." + key + " is " + value + ": give one from " + least + " to " + most);
+                    "steel.http." + key + " is " + value + ": give a value from " + least + " to " + most);
         }
         return value;
     }
@@ -113,7 +115,7 @@ public record HttpSettings(
             return InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
             throw new IllegalArgumentException(
-                    "the host " + host + " has no address: give this machine's name or address", e);
+                    "the host " + host + " cannot be resolved: give this machine's name or address", e);
         }
     }
 

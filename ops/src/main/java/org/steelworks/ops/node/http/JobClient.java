@@ -63,10 +63,10 @@ final class JobClient {
         return failure instanceof TimeoutException
                 ? ErrorCode.UNAVAILABLE
                         .problem(
-                                "the job scheduler does not answer: its node or the database of jobs is away, and requests"
-                                        + " wait until it is back",
-                                "Send the same request again in some seconds; with an Idempotency-Key a submit makes one"
-                                        + " job however often it is sent")
+                                "the job scheduler does not answer: its node or the job database is unavailable, and"
+                                        + " requests wait until it is back",
+                                "Send the same request again in a few seconds. With an Idempotency-Key, a repeated submit"
+                                        + " creates only one job")
                         .exception()
                 : new CompletionException(failure);
     }

@@ -33,7 +33,8 @@ final class JobList {
         String after = call.query().get("after");
         if (after != null && !after.matches("[a-z0-9-]{1,64}")) {
             throw JsonBody.malformed(
-                    "the query parameter after is '" + after + "'", "Give the next of an earlier page");
+                    "the query parameter after is '" + after + "'",
+                    "Give the value of the field next from the previous page");
         }
         String order = call.query().getOrDefault("order", "oldest");
         if (!order.equals("oldest") && !order.equals("newest")) {
@@ -89,7 +90,8 @@ final class JobList {
             } catch (IllegalArgumentException e) {
                 throw JsonBody.malformed(
                         "the query parameter state has '" + word + "'",
-                        "Give some of queued, starting, running, stopping, stopped, failed, succeeded, with commas");
+                        "Give one or more of queued, starting, running, stopping, stopped, failed, succeeded,"
+                                + " separated by commas");
             }
         }
         return states;

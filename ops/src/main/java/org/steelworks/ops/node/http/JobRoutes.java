@@ -56,7 +56,7 @@ final class JobRoutes {
 
     /** With the scores of an evaluation that has some; results that are being written just now are there the next time. */
     private static ObjectNode scored(JobView job, ObjectNode answer) {
-        if (RunKind.of(job.kind()) == RunKind.EVAL) {
+        if (RunKind.ofJob(job.kind()) == RunKind.EVAL) {
             try {
                 ObjectNode scores = answer.putObject("scores");
                 EvalScores.read(Path.of(job.dir()))
@@ -70,7 +70,7 @@ final class JobRoutes {
 
     /** With the verdicts of a verification, so far as it has some. */
     private static ObjectNode verified(JobView job, ObjectNode answer) {
-        if (RunKind.of(job.kind()) == RunKind.VERIFY) {
+        if (RunKind.ofJob(job.kind()) == RunKind.VERIFY) {
             ArrayNode verdicts = answer.putArray("verdicts");
             try {
                 for (VerifiedPart part : VerifyFolder.read(Path.of(job.dir()))) {

@@ -18,9 +18,9 @@ record JsonBody(JsonNode object) {
                 return new JsonBody(body);
             }
         } catch (IOException e) {
-            throw malformed("the body is no JSON: " + e.getMessage(), "Send a JSON object");
+            throw malformed("the body is not valid JSON: " + e.getMessage(), "Send a JSON object");
         }
-        throw malformed("the body is no JSON object", "Send a JSON object");
+        throw malformed("the body is not a JSON object", "Send a JSON object");
     }
 
     /** The same for a request that may come without one. */
@@ -49,7 +49,7 @@ record JsonBody(JsonNode object) {
             return null;
         }
         if (!value.isTextual()) {
-            throw malformed("the field " + field + " is no text", "Quote it");
+            throw malformed("the field " + field + " is not a string", "Quote it");
         }
         return value.textValue();
     }
@@ -61,7 +61,7 @@ record JsonBody(JsonNode object) {
             return fallback;
         }
         if (!value.isInt()) {
-            throw malformed("the field " + field + " is no whole number", "Give a whole number");
+            throw malformed("the field " + field + " is not a whole number", "Give a whole number");
         }
         return value.intValue();
     }
@@ -69,7 +69,7 @@ record JsonBody(JsonNode object) {
     /** A whole number that must be there. */
     int integer(String field) {
         if (!object.path(field).isInt()) {
-            throw malformed("the field " + field + " is missing or no whole number", "Send {\"" + field + "\": 2}");
+            throw malformed("the field " + field + " is missing or not a whole number", "Send {\"" + field + "\": 2}");
         }
         return object.path(field).intValue();
     }
@@ -95,7 +95,7 @@ record JsonBody(JsonNode object) {
                 return path.normalize();
             }
         } catch (InvalidPathException e) {
-            throw malformed("'" + text + "' is no path", "Give an absolute path");
+            throw malformed("'" + text + "' is not a valid path", "Give an absolute path");
         }
         throw malformed(
                 "'" + text + "' is neither a recipe's text (which has several lines) nor an absolute path",

@@ -193,11 +193,13 @@ public final class Router {
                         && stream.info().summary().contains("too large"));
         if (tooLarge) {
             throw ErrorCode.TOO_LARGE
-                    .problem("the body is larger than " + MAX_BODY + " bytes", "Send less")
+                    .problem("the body is larger than " + MAX_BODY + " bytes", "Send a smaller body")
                     .exception();
         }
         throw ErrorCode.TOO_SLOW
-                .problem("the body did not arrive: " + cause.getMessage(), "Try again on a better line")
+                .problem(
+                        "the body did not arrive: " + cause.getMessage(),
+                        "Try again on a faster or more stable connection")
                 .exception();
     }
 
@@ -214,14 +216,15 @@ public final class Router {
             throw ErrorCode.UNAUTHORISED
                     .problem(
                             "the request carries no valid token",
-                            "Send 'Authorization: Bearer TOKEN'; the file named token in the node's folder has one")
+                            "Send 'Authorization: Bearer TOKEN'; the file named token in the node's folder contains a"
+                                    + " token")
                     .exception();
         }
         if (!principal.get().role().covers(endpoint.role())) {
             throw ErrorCode.FORBIDDEN
                     .problem(
                             "the token '" + principal.get().name() + "' has the role "
-                                    + principal.get().role().word() + ", this needs "
+                                    + principal.get().role().word() + ", and this request needs "
                                     + endpoint.role().word(),
                             "Ask an administrator for a token with that role")
                     .exception();
@@ -261,9 +264,9 @@ public final class Router {
                     "the node that was asked did not answer in time", "Try again in a few seconds");
         }
         if (cause instanceof IllegalUriException) {
-            return ErrorCode.MALFORMED.problem("the address is malformed: " + cause.getMessage(), "Escape it");
+            return ErrorCode.MALFORMED.problem("the address is malformed: " + cause.getMessage(), "URL-encode it");
         }
         return ErrorCode.INTERNAL.problem(
-                "the server failed: " + cause.getClass().getSimpleName(), "The log has more under the request's id");
+                "the server failed: " + cause.getClass().getSimpleName(), "Search the node's log for the request's id");
     }
 }

@@ -93,7 +93,7 @@ final class SlowChanges {
         }
         if (changes.size() >= MOST) {
             throw ErrorCode.UNAVAILABLE
-                    .problem(MOST + " changes of data are in work at this node", "Try again when some have ended")
+                    .problem(MOST + " data changes are in progress on this node", "Try again when some have finished")
                     .exception();
         }
         Change change = new Change(
@@ -116,9 +116,9 @@ final class SlowChanges {
             throw ErrorCode.NO_SUCH_CHANGE
                     .problem(
                             "this node knows of no change " + call.params().get("change") + " of job " + call.job()
-                                    + ": another node was asked for it, or this one has started since",
-                            "data.json in the job's folder has the changes that came in; what is there already is"
-                                    + " refused when it is sent again")
+                                    + ": another node received it, or this node has restarted since",
+                            "data.json in the job's folder lists the changes that were applied. Sending one of them"
+                                    + " again is refused")
                     .exception();
         }
         return Answers.json(200, json(change));

@@ -145,12 +145,12 @@ final class SubmitRoute {
         try {
             if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
                 throw JsonBody.malformed(
-                        file + " is no file of at most " + RecipeReader.MAX_BYTES + " bytes", "Check the path");
+                        file + " is not a file of at most " + RecipeReader.MAX_BYTES + " bytes", "Check the path");
             }
             return Files.readString(file);
         } catch (IOException e) {
             throw JsonBody.malformed(
-                    file + " cannot be read: " + e.getMessage(), "It must be UTF-8 text this node may read");
+                    file + " cannot be read: " + e.getMessage(), "It must be UTF-8 text that this node may read");
         }
     }
 }

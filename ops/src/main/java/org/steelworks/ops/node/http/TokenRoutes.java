@@ -66,7 +66,8 @@ final class TokenRoutes {
         int seconds = body.integer("expires_seconds", NEVER);
         if (seconds != NEVER && (seconds < 1 || seconds > MOST_SECONDS)) {
             throw JsonBody.malformed(
-                    "expires_seconds is " + seconds, "Give 1 to " + MOST_SECONDS + ", or leave it out for no end");
+                    "expires_seconds is " + seconds,
+                    "Give 1 to " + MOST_SECONDS + ", or leave it out for a token that never expires");
         }
         Duration validFor = seconds == NEVER ? null : Duration.ofSeconds(seconds);
         JobOwner owner = new JobOwner(name, most(body, "jobs"), most(body, "workers"));
@@ -90,7 +91,7 @@ final class TokenRoutes {
                     try {
                         return work.answer();
                     } catch (IOException e) {
-                        throw new UncheckedIOException("the file of tokens cannot be written", e);
+                        throw new UncheckedIOException("the token file cannot be written", e);
                     }
                 },
                 blocking);
@@ -100,7 +101,7 @@ final class TokenRoutes {
     private static int most(JsonBody body, String field) {
         int most = body.integer(field, 0);
         if (most < 0) {
-            throw JsonBody.malformed(field + " is " + most, "Give 1 or more, or leave it out for any number");
+            throw JsonBody.malformed(field + " is " + most, "Give 1 or more, or leave it out for no limit");
         }
         return most;
     }

@@ -149,13 +149,13 @@ public final class Tokens {
         if (valid.stream().anyMatch(entry -> entry.name().equals(name))) {
             throw ErrorCode.TOKEN_REFUSED
                     .problem(
-                            "there is a token named '" + name + "' already",
+                            "a token named '" + name + "' already exists",
                             "Choose another name, or revoke that token first")
                     .exception();
         }
         if (valid.size() >= MOST) {
             throw ErrorCode.TOKEN_REFUSED
-                    .problem("there are " + valid.size() + " tokens, and no more can be", "Revoke some")
+                    .problem("there are " + valid.size() + " tokens, which is the limit", "Revoke some")
                     .exception();
         }
         String token = "steel_" + secret(random);
@@ -186,8 +186,8 @@ public final class Tokens {
         if (valid().stream().noneMatch(entry -> entry.role() == Role.ADMIN && !entry.equals(revoked))) {
             throw ErrorCode.TOKEN_REFUSED
                     .problem(
-                            "the token '" + revoked.name() + "' is the last one of an administrator",
-                            "Make another one with the role admin first")
+                            "the token '" + revoked.name() + "' is the last admin token",
+                            "Create another token with the role admin first")
                     .exception();
         }
         inDatabase(known -> known.revoke(revoked.sha256(), clock.millis()));
@@ -210,8 +210,8 @@ public final class Tokens {
         } catch (SQLException e) {
             throw ErrorCode.UNAVAILABLE
                     .problem(
-                            "the database of jobs and tokens does not answer: " + e.getMessage(),
-                            "Try again once it does; tokens that are there go on working")
+                            "the job and token database does not answer: " + e.getMessage(),
+                            "Try again once it answers. Existing tokens keep working")
                     .exception();
         }
     }
@@ -254,14 +254,14 @@ public final class Tokens {
             String pageKey = database.shared() ? database.pageKey(stored.pageKey()) : stored.pageKey();
             keep(new TokenFile.Stored(pageKey, List.copyOf(entries)));
             if (away) {
-                LOG.info("The database of tokens answers again");
+                LOG.info("The token database answers again");
             }
             agreed = true;
             away = false;
         } catch (SQLException | IOException | RuntimeException e) {
             if (!away) {
                 LOG.warn(
-                        "Tokens cannot be compared with the database; those known here go on working: {}",
+                        "Tokens cannot be checked against the database; those that this node knows keep working: {}",
                         e.toString());
             }
             away = true;

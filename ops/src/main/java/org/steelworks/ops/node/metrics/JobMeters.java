@@ -113,10 +113,10 @@ public final class JobMeters extends AbstractBehavior<JobMeters.Command> {
             }
             cleaning.told = now;
         } catch (JsonProcessingException e) {
-            getContext().getLog().warn("what the operators of job {} did cannot be read: {}", job, e.getMessage());
+            getContext().getLog().warn("The operator statistics of job {} cannot be read: {}", job, e.getMessage());
         } catch (IOException e) {
             // the units' folder goes when all are done, also while it is looked at; the report has the same
-            getContext().getLog().debug("what the operators of job {} did is looked at again", job, e);
+            getContext().getLog().debug("The operator statistics of job {} will be read again", job, e);
         }
     }
 }

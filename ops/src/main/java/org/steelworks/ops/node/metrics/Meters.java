@@ -104,7 +104,7 @@ public final class Meters implements StepListener {
     public void step(String job, StepMetrics metrics) {
         efforts.computeIfAbsent(job, key -> new Effort()).worked(metrics.seconds(), System.nanoTime());
         Counter.builder("steel.train.tokens")
-                .description("Tokens of stable steps")
+                .description("Tokens trained in stable steps")
                 .tags("job", job)
                 .register(registry)
                 .increment(metrics.tokens());
@@ -136,17 +136,17 @@ public final class Meters implements StepListener {
 
     /** From a worker's exit to the next decided step. */
     public void recovery(double seconds) {
-        timer("steel.recovery", "From a worker's exit to the next decided step", seconds);
+        timer("steel.recovery", "Time from a worker's exit to the next decided step", seconds);
     }
 
     /** From the start of a checkpoint to its manifest. */
     public void checkpoint(double seconds) {
-        timer("steel.checkpoint", "From the start of a checkpoint to its manifest", seconds);
+        timer("steel.checkpoint", "Time from the start of a checkpoint to its manifest", seconds);
     }
 
     /** From a submit or resume to the start. */
     public void queued(double seconds) {
-        timer("steel.job.queue", "How long jobs that started had waited", seconds);
+        timer("steel.job.queue", "Time that jobs waited in the queue before they started", seconds);
     }
 
     /** A message from or to another process: {@code direction} is {@code in} or {@code out}. */
@@ -157,7 +157,7 @@ public final class Meters implements StepListener {
                 .register(registry)
                 .record(bytes);
         Timer.builder("steel.serialization")
-                .description("Time to write and read messages between processes")
+                .description("Time to serialize and deserialize messages between processes")
                 .tags("direction", direction)
                 .register(registry)
                 .record(Duration.ofNanos(nanos));
@@ -178,7 +178,7 @@ public final class Meters implements StepListener {
 
     /** Frames of an old generation that were dropped. */
     public void staleFrames(long count) {
-        counter("steel.stale.frames", "Frames of an old generation, dropped", Tags.empty())
+        counter("steel.stale.frames", "Frames dropped because they belong to an old generation", Tags.empty())
                 .increment(count);
     }
 
@@ -225,7 +225,7 @@ public final class Meters implements StepListener {
             unreachable += member.reachable() ? 0 : 1;
         }
         rows("steel.cluster.members", "Members of the cluster", members);
-        rows("steel.cluster.unreachable", "Members without heartbeat", Map.of(Tags.empty(), unreachable));
+        rows("steel.cluster.unreachable", "Members whose heartbeats are missing", Map.of(Tags.empty(), unreachable));
         double lost = snapshot.missing().stream()
                 .filter(node -> node.state() == KnownNode.State.LOST)
                 .count();
@@ -259,13 +259,13 @@ public final class Meters implements StepListener {
             kinds.put(kind(kind), 0.0);
         }
         attentions.forEach(one -> kinds.merge(kind(one.kind()), 1.0, Double::sum));
-        rows("steel.attention", "Ways in which the cluster needs a person now", kinds);
+        rows("steel.attention", "Problems that need an operator's attention now", kinds);
         PeerDoubt doubt = peers.get();
         Map<Tags, Double> phi = new HashMap<>();
         if (doubt != null) {
             doubt.phi().forEach((peer, value) -> phi.put(Tags.of("peer", peer), value));
         }
-        rows("steel.failure.detector.phi", "How much this node doubts that a peer lives", phi);
+        rows("steel.failure.detector.phi", "Failure detector's suspicion level (phi) for a peer", phi);
     }
 
     private static Tags kind(Attention.Kind kind) {
@@ -292,11 +292,11 @@ public final class Meters implements StepListener {
                 gpuMemory.put(tags, (double) device.memoryUsed());
             });
         }
-        rows("steel.node.cpu.ratio", "Share of a machine's cores that work", busy);
-        rows("steel.node.memory.free.bytes", "Memory that programs can still have", memory);
-        rows("steel.node.disk.free.bytes", "Room on the file systems of a node and its runs", disks);
-        rows("steel.gpu.utilization.ratio", "Share of the time that a device computes", gpus);
-        rows("steel.gpu.memory.used.bytes", "Memory of a device in use", gpuMemory);
+        rows("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", busy);
+        rows("steel.node.memory.free.bytes", "Memory available to programs", memory);
+        rows("steel.node.disk.free.bytes", "Free space on the file systems of a node and its runs", disks);
+        rows("steel.gpu.utilization.ratio", "GPU utilization, as a share of time", gpus);
+        rows("steel.gpu.memory.used.bytes", "GPU memory in use", gpuMemory);
     }
 
     private void checkpoints(ClusterSnapshot snapshot) {
@@ -322,12 +322,15 @@ public final class Meters implements StepListener {
             worked(tags, actor);
             progress.merge(tags, actor.progressMs() / 1000.0, Double::max);
         }
-        rows("steel.actor.mailbox.messages", "Messages that wait", mailboxes);
-        rows("steel.actor.mailbox.oldest.seconds", "How long the first message that waits has waited", oldest);
+        rows("steel.actor.mailbox.messages", "Messages waiting in a mailbox", mailboxes);
+        rows("steel.actor.mailbox.oldest.seconds", "Time that the oldest message in a mailbox has waited", oldest);
         Set<String> there =
                 actors.stream().map(actor -> actor.node() + actor.path()).collect(Collectors.toSet());
         handled.keySet().retainAll(there);
-        rows("steel.actor.last.progress.timestamp.seconds", "Last handled message, seconds since 1970", progress);
+        rows(
+                "steel.actor.last.progress.timestamp.seconds",
+                "Time of the last handled message, in seconds since 1970",
+                progress);
     }
 
     /** Adds what an actor did since the last look, so that the sum of its role never falls. */
@@ -379,12 +382,12 @@ public final class Meters implements StepListener {
         Map<Tags, Double> goodput = new HashMap<>();
         long now = System.nanoTime();
         efforts.forEach((job, effort) -> goodput.put(Tags.of("job", job), effort.ratio(now)));
-        rows("steel.train.goodput.ratio", "Share of a run's time that went into steps that count", goodput);
+        rows("steel.train.goodput.ratio", "Goodput: share of a run's time spent on steps that were kept", goodput);
         double arrays =
                 nativeArrays.values().stream().mapToDouble(Double::doubleValue).sum();
         rows("steel.native.arrays", "Tensors that this node's workers have open", Map.of(Tags.empty(), arrays));
         rows("steel.train.loss", "Loss of the last stable step", loss);
-        rows("steel.train.mfu.ratio", "Share of the device's peak that the model used", mfu);
+        rows("steel.train.mfu.ratio", "Model FLOPs utilization (MFU): share of the device's peak rate", mfu);
     }
 
     private void rows(String name, String description, Map<Tags, Double> values) {

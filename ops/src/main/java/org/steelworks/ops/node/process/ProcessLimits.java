@@ -18,9 +18,9 @@ public final class ProcessLimits {
     private static final Path OWN = Path.of("/proc/self/limits");
     private static final String OPEN_FILES = "Max open files";
     private static final String THREADS = "Max processes";
-    private static final String MORE_FILES = "type  ulimit -n 4096  before it, or set LimitNOFILE=65536 in its service";
+    private static final String MORE_FILES = "run  ulimit -n 4096  first, or set LimitNOFILE=65536 in its service";
     private static final String MORE_THREADS =
-            "type  ulimit -u 8192  before it, or raise TasksMax of its service or pids.max of its container";
+            "run  ulimit -u 8192  first, or raise TasksMax of its service or pids.max of its container";
 
     private ProcessLimits() {}
 

@@ -27,8 +27,8 @@ public final class Signals {
                 .start();
         try {
             if (kill.waitFor() != 0 && ProcessHandle.of(pid).isPresent()) {
-                throw new IOException("process " + pid + " does not take the signal " + signal
-                        + ": it is another user's; be that user, or root");
+                throw new IOException("process " + pid + " cannot be sent the signal " + signal
+                        + ": it belongs to another user; run this as that user or as root");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

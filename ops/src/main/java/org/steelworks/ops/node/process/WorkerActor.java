@@ -454,7 +454,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
         Member member = memberOf(said.message());
         if (process == null || member == null || member.incarnation() != process.incarnation()) {
-            getContext().getLog().debug("worker {}: a message of {} is dropped, it is gone", worker, member);
+            getContext()
+                    .getLog()
+                    .debug("worker {}: a message of {} is dropped, because that process is gone", worker, member);
             return this;
         }
         timers.cancel(SILENT_TIMER);
@@ -506,7 +508,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                                     part.member(),
                                     part.generation(),
                                     part.step(),
-                                    "its part did not reach the run's checkpoints: " + why(sent.failure())));
+                                    "its part was not copied to the run's checkpoints: " + why(sent.failure())));
         }
         return this;
     }
@@ -518,7 +520,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void onUp(WorkerProtocol.Up now) {
         if (process == null || now.pid() != process.pid()) {
-            getContext().getLog().warn("worker {}: pid {} says it is up, it is not this slot's", worker, now.pid());
+            getContext()
+                    .getLog()
+                    .warn(
+                            "worker {}: pid {} reports that it is up, but does not belong to this slot",
+                            worker,
+                            now.pid());
             return;
         }
         up = now.worker();
@@ -630,7 +637,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         if (fetched.failure() != null) {
             getContext()
                     .getLog()
-                    .warn("worker {}: no copy of what its run starts from: {}", worker, why(fetched.failure()));
+                    .warn(
+                            "worker {}: the files that its run starts from cannot be copied: {}",
+                            worker,
+                            why(fetched.failure()));
         }
         return this;
     }
@@ -645,7 +655,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return;
         }
         if (answer == SlotClaim.Answer.TAKE_OVER) {
-            leave("run " + wanted.setup().run() + " takes the slot, its coordinator is gone for long");
+            leave("run " + wanted.setup().run()
+                    + " takes the slot, because the previous coordinator has been gone too long");
         } else if (claim.isOutdatedBy(wanted.setup())) {
             leave("the recipe of run " + claim.run() + " has changed");
         }

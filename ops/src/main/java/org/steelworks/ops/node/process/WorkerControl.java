@@ -67,7 +67,7 @@ public final class WorkerControl {
             node = WorkerId.parse(worker).node();
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(
-                    new Answer(false, "'" + worker + "' names no worker: they look like node-1/w0"));
+                    new Answer(false, "'" + worker + "' is not a worker id such as node-1/w0"));
         }
         return ask(system, node, replyTo -> new Restart(worker, replyTo), false);
     }

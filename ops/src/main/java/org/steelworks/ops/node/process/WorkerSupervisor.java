@@ -139,7 +139,9 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private void awaitOld() {
         if (!old.isEmpty()) {
-            getContext().getLog().info("waiting for {} workers of this node's earlier life", old.size());
+            getContext()
+                    .getLog()
+                    .info("waiting for {} workers left over from this node's previous process", old.size());
         }
         CompletionStage<Void> gone =
                 CompletableFuture.allOf(old.stream().map(ProcessHandle::onExit).toArray(CompletableFuture[]::new));
@@ -150,7 +152,9 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private Behavior<Command> onKillOld(KillOld late) {
         for (ProcessHandle process : old) {
             if (process.isAlive()) {
-                getContext().getLog().warn("worker pid {} of this node's earlier life is killed", process.pid());
+                getContext()
+                        .getLog()
+                        .warn("worker pid {}, left over from this node's previous process, is killed", process.pid());
                 process.destroyForcibly();
             }
         }
@@ -226,12 +230,12 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             return new WorkerControl.Answer(
                     false,
                     old.isEmpty()
-                            ? "node " + settings.node() + " has no worker " + worker + ", only " + settings.slots()
-                                    + " from w0 on"
+                            ? "node " + settings.node() + " has no worker " + worker + "; it has " + settings.slots()
+                                    + ", numbered from w0"
                             : "the workers of " + settings.node() + " start in a moment");
         }
         slot.tell(new WorkerActor.Restart());
-        return new WorkerControl.Answer(true, "worker " + worker + " is started anew");
+        return new WorkerControl.Answer(true, "worker " + worker + " is being restarted");
     }
 
     private WorkerControl.Answer drain(boolean wanted) {
@@ -239,15 +243,15 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         try {
             mark.set(wanted);
         } catch (IOException e) {
-            getContext().getLog().error("{} cannot note that it is drained or not", node, e);
+            getContext().getLog().error("{} cannot record whether it is drained", node, e);
             return new WorkerControl.Answer(false, node + " cannot write to its folder: " + e.getMessage());
         }
         setDrained(wanted);
         return new WorkerControl.Answer(
                 true,
                 wanted
-                        ? "the workers of " + node + " leave their runs and serve none"
-                        : "the workers of " + node + " serve runs");
+                        ? "the workers of " + node + " leave their runs and take no new ones"
+                        : "the workers of " + node + " are available for runs");
     }
 
     private void setDrained(boolean wanted) {

@@ -3,12 +3,12 @@ package org.steelworks.ops.node.status;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.machine.ByteSize;
 import org.steelworks.ops.jobs.machine.NodeFigures;
 import org.steelworks.ops.node.status.Attention.Kind;
 
@@ -143,7 +143,7 @@ final class AttentionRule {
                 kind = Kind.DISK_LOW;
             }
             if (kind != null) {
-                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), bytes(disk.free()));
+                add(kind, node.node(), node.atMs(), Reason.NONE, node.node(), disk.path(), ByteSize.text(disk.free()));
             }
         }
     }
@@ -154,12 +154,6 @@ final class AttentionRule {
             String by = differs < 2 * 60_000 ? differs / 1000 + " s" : differs / 60_000 + " min";
             add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), by);
         }
-    }
-
-    static String bytes(long bytes) {
-        return bytes >= GIGABYTE
-                ? String.format(Locale.ROOT, "%.1f GB", bytes / 1e9)
-                : String.format(Locale.ROOT, "%.0f MB", bytes / 1e6);
     }
 
     private void worker(WorkerView worker) {

@@ -41,7 +41,7 @@ final class BoardSource implements ClusterStateSource {
         return ActorSource.<StatusChange>actorRef(
                         change -> false,
                         change -> change.name().equals(FULL)
-                                ? Optional.of(new IllegalStateException("too many readers of changes"))
+                                ? Optional.of(new IllegalStateException("too many clients are subscribed to changes"))
                                 : Optional.empty(),
                         BUFFER,
                         OverflowStrategy.fail().withLogLevel(Attributes.logLevelInfo()))

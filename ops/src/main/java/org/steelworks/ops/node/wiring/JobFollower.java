@@ -71,8 +71,8 @@ public final class JobFollower {
             }
             String givenUp = node.workersGivenUp();
             if (!givenUp.isEmpty()) {
-                throw new NodeFailure("no worker process can be started, the run cannot go on: " + givenUp
-                        + "; mend that, then go on with --resume");
+                throw new NodeFailure("no worker process can be started, so the run cannot continue: " + givenUp
+                        + "; fix that, then resume with --resume");
             }
             synchronized (this) {
                 wait(POLL_MS);

@@ -257,8 +257,8 @@ public final class LocalNode implements AutoCloseable {
         try {
             new Suspension(this, console).run();
         } catch (NodeFailure e) {
-            LOG.warn("the node ends without word of its runs", e);
-            console.accept("The job scheduler does not answer: its jobs go on from their newest checkpoints");
+            LOG.warn("the node shuts down without knowing the state of its runs", e);
+            console.accept("The job scheduler does not answer: its jobs will resume from their newest checkpoints");
         }
     }
 

@@ -140,7 +140,7 @@ public final class NodeFile {
             } else if (!known.contains(key)) {
                 throw new IllegalArgumentException(
                         file + " line " + entry.getValue().origin().lineNumber() + ": "
-                                + (section ? key + " is a section with keys of its own" : key + " is unknown")
+                                + (section ? key + " is a section, not a key" : key + " is unknown")
                                 + NearestName.of(key, known)
                                         .map(name -> "; did you mean " + name + "?")
                                         .orElse("; all keys are described in the reference.conf files"));
@@ -155,7 +155,8 @@ public final class NodeFile {
                     file,
                     own,
                     "steel.node.roles",
-                    "a node without the role control joins others: name one in steel.cluster.seed-nodes");
+                    "a node without the role control must join a control node: name one in"
+                            + " steel.cluster.seed-nodes");
         }
         String unusable = HostRule.refusal(settings.host());
         if (!unusable.isEmpty()) {

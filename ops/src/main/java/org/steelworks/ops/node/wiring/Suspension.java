@@ -41,7 +41,8 @@ final class Suspension {
         }
         List<JobView> training = training();
         if (!training.isEmpty()) {
-            console.accept("Saving the last decided step of " + described(training) + "; a second signal ends at once");
+            console.accept(
+                    "Saving the last decided step of " + described(training) + "; a second signal exits immediately");
         }
         List<JobId> unfinished = suspend();
         long savingNs = System.nanoTime();

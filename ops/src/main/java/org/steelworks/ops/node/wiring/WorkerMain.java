@@ -79,7 +79,7 @@ public final class WorkerMain {
             if (told.getAndSet(true)) {
                 Runtime.getRuntime().halt(TERMINATED);
             }
-            LOG.info("this worker ends with its node; SIGTERM again ends it alone");
+            LOG.info("this worker stops when its node stops; a second SIGTERM stops only this worker");
         });
     }
 
@@ -139,7 +139,7 @@ public final class WorkerMain {
                             Thread.onSpinWait();
                         }
                     } catch (IOException e) {
-                        LOG.warn("standard input failed, which is taken for the node's end", e);
+                        LOG.warn("standard input failed, so the worker assumes that its node has ended", e);
                     }
                     Runtime.getRuntime().halt(0);
                 },

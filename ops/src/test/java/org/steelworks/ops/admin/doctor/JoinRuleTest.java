@@ -90,7 +90,7 @@ class JoinRuleTest {
                 .isEqualTo("the file is for the machine at 10.0.0.2, and this one has 10.0.0.3, 10.1.0.3");
 
         place = new HostPlace(false, false, false, List.of());
-        assertThat(fault().found()).contains("a name that has no address here");
+        assertThat(fault().found()).contains("a name that cannot be resolved here");
     }
 
     @Test
@@ -118,8 +118,7 @@ class JoinRuleTest {
         assertThat(findings())
                 .filteredOn(each -> each.state() == State.MISSING)
                 .extracting(Finding::found)
-                .containsExactly(
-                        "it is valid from 2026-02-28T12:00:00Z on, and the clock here says 2026-02-27T12:00:00Z");
+                .containsExactly("it is valid from 2026-02-28T12:00:00Z, and the clock here says 2026-02-27T12:00:00Z");
     }
 
     @Test
@@ -127,14 +126,15 @@ class JoinRuleTest {
         ports = List.of(FREE.get(0), FREE.get(1), new JoinFacts.Port(true, 7711, "Address already in use"));
 
         assertThat(fault().item()).isEqualTo("UDP ports");
-        assertThat(fault().found()).isEqualTo("7711 cannot be had: Address already in use");
+        assertThat(fault().found()).isEqualTo("7711 cannot be bound: Address already in use");
     }
 
     @Test
     void shouldSayFromWhereToWhereAndWhichPort() {
         controls = List.of(tried(Reach.SILENT, "waited 5 s"));
         assertThat(fault().found()).isEqualTo("no answer from 10.0.0.2 to 10.0.0.1, TCP port 7701: waited 5 s");
-        assertThat(fault().advice()).contains("let TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
+        assertThat(fault().advice())
+                .contains("allow TCP port 7701 through every firewall between 10.0.0.2 and 10.0.0.1");
 
         controls = List.of(tried(Reach.NOTHING_LISTENS, ""));
         assertThat(fault().found()).contains("from 10.0.0.2 to 10.0.0.1, TCP port 7701", "closed port");
@@ -173,7 +173,7 @@ class JoinRuleTest {
         mtu = 1436;
 
         sharedFree = 39L << 20;
-        assertThat(fault().found()).isEqualTo("/dev/shm has 39 MiB free, and the node's streams need 40 MiB");
+        assertThat(fault().found()).isEqualTo("/dev/shm has 39.0 MiB free, and the node's streams need 40.0 MiB");
         sharedFree = 40L << 20;
 
         socketBuffer = 212_992;

@@ -97,7 +97,7 @@ class JoinBundleTest {
         assertThat(bundle.refusal(now, "")).isEmpty();
         assertThat(bundle.toString()).doesNotContain(bundle.password()).doesNotContain(bundle.dataKey());
         assertThat(bundle.refusal(now.plus(4000, ChronoUnit.DAYS), ""))
-                .startsWith("its certificate ended on ")
+                .startsWith("its certificate expired on ")
                 .contains("steel cert node gpu-2 --host 127.0.0.1");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "")).startsWith("it is for the machine at 192.0.2.7");
         assertThat(issue("gpu-3", "192.0.2.7").refusal(now, "0.0.0.0")).isEmpty();
@@ -112,11 +112,11 @@ class JoinBundleTest {
         issue("gpu-2", "127.0.0.1").write(cut);
         Files.write(cut, java.util.Arrays.copyOf(Files.readAllBytes(cut), 500));
 
-        assertThatThrownBy(() -> JoinBundle.read(cut)).hasMessageContaining("or was cut short on its way here");
+        assertThatThrownBy(() -> JoinBundle.read(cut)).hasMessageContaining("or was truncated when it was copied");
         assertThatThrownBy(() -> JoinBundle.read(dir.resolve("none.join")))
                 .hasMessageContaining("there is no such file");
         Path other = Files.writeString(dir.resolve("other.join"), "{\"format\": 2}");
-        assertThatThrownBy(() -> JoinBundle.read(other)).hasMessageContaining("of another version of steel");
+        assertThatThrownBy(() -> JoinBundle.read(other)).hasMessageContaining("from another version of steel");
     }
 
     @Test
@@ -124,7 +124,7 @@ class JoinBundleTest {
         issue("gpu-2", "127.0.0.1");
 
         assertThatThrownBy(() -> Authority.create(dir.resolve("authority")))
-                .hasMessageContaining("has an authority already");
+                .hasMessageContaining("already has a certificate authority");
         assertThatThrownBy(() -> Authority.open(dir)).hasMessageContaining("steel cert init --host ADDRESS");
     }
 

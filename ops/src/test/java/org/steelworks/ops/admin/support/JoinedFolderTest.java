@@ -92,7 +92,7 @@ class JoinedFolderTest {
         try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
                 FileLock running = channel.lock()) {
             assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))
-                    .hasMessageContaining("runs: end it first");
+                    .hasMessageContaining("is running: stop it first");
             assertThat(running.isValid()).isTrue();
         }
         assertThat(dir).isDirectoryNotContaining("glob:**/out.zip*");

@@ -128,7 +128,7 @@ class RunDataFileTest {
         refused(data, Map.of(0, -1.0), "-1.0 is not a finite number of at least 0");
         refused(data, Map.of(0, Double.NaN), "NaN is not a finite number");
         refused(data, Map.of(0, 0.0, 1, 0.0), "all weights are 0");
-        refused(data, Map.of(0, 1e-30), "in no proportion of whole numbers");
+        refused(data, Map.of(0, 1e-30), "cannot be expressed as a ratio of whole numbers");
         assertThat(RunDataFile.read(dir)).isEqualTo(data.record());
         assertThat(data.record().changes()).hasSize(1);
         RunDataFile one = DataFiles.begun(dir.resolve("one"));

@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
 import org.steelworks.ops.jobs.files.Completions;
 

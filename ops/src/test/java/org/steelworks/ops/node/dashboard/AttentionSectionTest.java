@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.html.Html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.html.Html;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Attention;
 import org.steelworks.ops.node.status.ClusterSnapshot;

@@ -150,7 +150,7 @@ class ComparisonPageTest {
         page.navigate(compare + training);
         assertThat(page.locator("#compared")).containsText("There is no evaluation " + training);
         page.navigate(server.url() + "/ui/runs/" + training + "/compare");
-        assertThat(page.locator("main")).containsText("evaluates no model");
+        assertThat(page.locator("main")).containsText("does not evaluate a model");
         visit.forgive("404");
     }
 }

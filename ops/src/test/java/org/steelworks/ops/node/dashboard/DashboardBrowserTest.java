@@ -343,7 +343,7 @@ class DashboardBrowserTest {
 
         Locator first = page.locator("#attention .alarm").first();
         assertThat(first).hasAttribute("data-kind", "disk_full");
-        assertThat(first).containsText("The disk of node-1 is full: 20 MB left at /data");
+        assertThat(first).containsText("The disk of node-1 is full: 19.1 MiB left at /data");
         assertThat(first).containsText("What to do: Delete");
         assertThat(page.locator(".alarm[data-kind=worker_given_up] button")).hasText("Restart");
         picture("attention");
@@ -400,7 +400,7 @@ class DashboardBrowserTest {
         server.board.tell(new StatusBoard.WorkerChanged(worker(2, WorkerView.State.STARTING, null)));
 
         assertThat(page.locator("#stale")).isVisible(new LocatorAssertions.IsVisibleOptions().setTimeout(30_000));
-        assertThat(page.locator("#stale")).containsText("what is shown below is old");
+        assertThat(page.locator("#stale")).containsText("what is shown below is out of date");
         picture("stale");
         page.navigate("about:blank");
         visit.forgive();

@@ -153,7 +153,7 @@ class LargeClusterTest {
         if (!path.endsWith(LargeCluster.LARGEST)) {
             assertThat(page.locator(".alarm:visible")).hasCount(1);
             Locator alarm = page.locator(".alarm:visible");
-            assertThat(alarm).containsText("Job sft-0107 does not get on");
+            assertThat(alarm).containsText("Job sft-0107 is making no progress");
             assertThat(alarm).containsText("6 of the cluster's 1000 slots are ready, it needs 8");
             assertThat(alarm.boundingBox().y + alarm.boundingBox().height).isLessThan(844);
         }

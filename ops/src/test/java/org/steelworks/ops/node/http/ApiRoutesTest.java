@@ -138,12 +138,13 @@ class ApiRoutesTest {
         for (String body : List.of("{}", "{\"weights\": [1, 2]}", "{\"weights\": {}}")) {
             HttpResponse<String> none = server.post("/api/v1/jobs/pretrain-0001/mixture", body);
             assertThat(none.statusCode()).isEqualTo(400);
-            assertThat(json(none).path("detail").asText()).contains("the field weights is missing, empty or no object");
+            assertThat(json(none).path("detail").asText())
+                    .contains("the field weights is missing, empty or not an object");
         }
         assertThat(json(server.post("/api/v1/jobs/pretrain-0001/mixture", "{\"weights\": {\"0\": \"much\"}}"))
                         .path("detail")
                         .asText())
-                .contains("the weight of set 0 is \"much\", no number");
+                .contains("the weight of set 0 is \"much\", which is not a number");
         assertThat(server.post("/api/v1/jobs/pretrain-0001/mixture", "{\"weights\": {\"0\": 2}}")
                         .statusCode())
                 .as("there is no such job")

@@ -57,7 +57,7 @@ class TokensTest {
                 .isPresent();
         assertThat(open(63_001).byToken(bob.token())).isEmpty();
         assertThatThrownBy(() -> open(1000).make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
-                .hasMessageContaining("there is a token named 'bob' already");
+                .hasMessageContaining("a token named 'bob' already exists");
         open(1000).revoke(bob.entry().id());
         assertThat(open(1000).byToken(bob.token())).isEmpty();
         String next = open(1000)
@@ -83,7 +83,7 @@ class TokensTest {
         Tokens tokens = open(0);
         String first = tokens.valid().get(0).id();
 
-        assertThatThrownBy(() -> tokens.revoke(first)).hasMessageContaining("the last one of an administrator");
+        assertThatThrownBy(() -> tokens.revoke(first)).hasMessageContaining("the last admin token");
         assertThatThrownBy(() -> tokens.revoke("none")).hasMessageContaining("there is no token none");
         tokens.make(new JobOwner("second", 0, 0), Role.ADMIN, null, "admin");
         tokens.revoke(first);
@@ -149,7 +149,7 @@ class TokensTest {
             one.agree("node");
             assertThat(one.byToken(eve)).as("known while the database is away").isPresent();
             assertThatThrownBy(() -> one.make(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
-                    .hasMessageContaining("the database of jobs and tokens does not answer");
+                    .hasMessageContaining("the job and token database does not answer");
             assertThat(one.valid()).extracting(TokenEntry::name).doesNotContain("bob");
         }
         assertThat(Tokens.open(folder.resolve("one"), clock, new SecureRandom()).byToken(eve))

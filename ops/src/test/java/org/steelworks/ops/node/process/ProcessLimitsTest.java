@@ -33,11 +33,10 @@ class ProcessLimitsTest {
     @Test
     void shouldRefuseFewerFilesAndThreadsThanAProcessNeeds() {
         assertThat(ProcessLimits.refusal(LIMITS.formatted("9999", "511"), true))
-                .isEqualTo(
-                        "a process may have only 511 files open here, and needs 512: type  ulimit -n 4096  before it, or"
-                                + " set LimitNOFILE=65536 in its service");
+                .isEqualTo("a process may have only 511 files open here, and needs 512: run  ulimit -n 4096  first, or"
+                        + " set LimitNOFILE=65536 in its service");
         assertThat(ProcessLimits.refusal(LIMITS.formatted("255", "512"), false))
-                .startsWith("this user may have only 255 threads here, and needs 256: type  ulimit -u 8192  before it");
+                .startsWith("this user may have only 255 threads here, and needs 256: run  ulimit -u 8192  first");
         assertThat(ProcessLimits.refusal(LIMITS.formatted("255", "512"), true)).isEmpty();
         assertThat(ProcessLimits.refusal(LIMITS.formatted("256", "unlimited"), false))
                 .isEmpty();

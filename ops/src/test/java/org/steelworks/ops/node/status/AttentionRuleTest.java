@@ -339,7 +339,7 @@ class AttentionRuleTest {
         disk(false, 100 * GIGABYTE, GIGABYTE / 2);
         assertThat(kinds(at(0))).containsExactly(Kind.DISK_FULL);
         assertThat(AttentionWords.ENGLISH.sentence(at(0).get(0)))
-                .isEqualTo("The disk of node-1 is full: 500 MB left at /data");
+                .isEqualTo("The disk of node-1 is full: 476.8 MiB left at /data");
         disk(true, GIGABYTE, GIGABYTE / 100);
         assertThat(kinds(at(0))).containsExactly(Kind.SHARED_MEMORY_FULL);
         disk(true, GIGABYTE / 16, GIGABYTE / 16);

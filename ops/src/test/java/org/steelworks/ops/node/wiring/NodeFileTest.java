@@ -57,15 +57,15 @@ class NodeFileTest {
                         + " steel.cluster.seed-nodes?",
                 "steel.node.host = \"::1\" | is an IPv6 address, and nodes use IPv4 only",
                 "pekko.loglevel = DEBUG | line 4: pekko is unknown",
-                "steel.node = data | steel.node is a section with keys of its own",
+                "steel.node = data | steel.node is a section, not a key",
                 "steel.data.threads = many | steel.data.threads",
                 "steel.data.threads = -1 | line 4: steel.data.threads: it must be from 0 to 1024",
                 "steel.data.copies = [{of = corpus, at = /ssd}] | 4: Invalid value at 'steel.data.copies': a copy of"
                         + " corpus at /ssd: both must be absolute",
                 "steel.data.copies = [{of = /corpus}] | No configuration setting found for key 'at'",
-                "steel.node.roles = [data, judge] | steel.node.roles is [data, judge], it must be some of",
-                "steel.cluster.seed-nodes = [] | line 3: steel.node.roles: a node without the role control joins others",
-                "steel.node.host = 192.0.2.1 | beyond loopback nodes speak TLS only",
+                "steel.node.roles = [data, judge] | steel.node.roles is [data, judge], it must be one or more of",
+                "steel.cluster.seed-nodes = [] | line 3: steel.node.roles: a node without the role control must join a control node",
+                "steel.node.host = 192.0.2.1 | nodes require TLS on addresses other than loopback",
             })
     void shouldRefuseWithPlaceAndAdvice(String line, String message) {
         assertThatThrownBy(() -> read(
