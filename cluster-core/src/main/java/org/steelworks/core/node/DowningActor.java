@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -37,6 +39,9 @@ final class DowningActor extends AbstractActorWithTimers {
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final int quorum;
     private final Duration stableAfter;
+    /** A decision is repeated at every tick until the membership shows it, but is logged once. */
+    private final Set<UniqueAddress> logged = new HashSet<>();
+
     private Reachability reachability = Reachability.empty();
     private Map<Link, Long> brokenMs = Map.of();
     private long tickedNs = System.nanoTime();
@@ -82,6 +87,7 @@ final class DowningActor extends AbstractActorWithTimers {
             return;
         }
         Map<UniqueAddress, Peer> peers = oldestFirst();
+        logged.retainAll(peers.keySet());
         brokenMs = timed(peers, elapsedMs);
         Peer self = peers.get(cluster.selfUniqueAddress());
         if (self == null) {
@@ -89,13 +95,15 @@ final class DowningActor extends AbstractActorWithTimers {
         }
         for (Downing downing :
                 DowningRule.decide(self, List.copyOf(peers.values()), brokenMs, quorum, stableAfter.toMillis())) {
-            LOG.warn(
-                    "Node {} {} the cluster: {}",
-                    downing.peer().name(),
-                    downing.peer().equals(self) ? "leaves" : "is removed from",
-                    downing.reason());
             peers.forEach((address, peer) -> {
                 if (peer.equals(downing.peer())) {
+                    if (logged.add(address)) {
+                        LOG.warn(
+                                "Node {} {} the cluster: {}",
+                                peer.name(),
+                                peer.equals(self) ? "leaves" : "is removed from",
+                                downing.reason());
+                    }
                     cluster.down(address.address());
                 }
             });

@@ -12,7 +12,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.StreamSupport;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
@@ -174,5 +179,27 @@ class DowningTest {
         awaitLeft(worker);
         awaitLeft(third);
         List.of(first, second, bystander).forEach(system -> awaitMembers(system, 3));
+    }
+
+    @Test
+    void repeatedJoinRequestsDoNotQueueUpInFrontOfOtherWork() {
+        ActorSystem control = join("control", 1);
+        awaitMembers(control, 1);
+        AtomicInteger answers = new AtomicInteger();
+        ActorRef asker = Adapter.toClassic(Adapter.spawnAnonymous(control, Behaviors.receiveMessage(answer -> {
+            answers.incrementAndGet();
+            return Behaviors.same();
+        })));
+        int requests = 1000;
+        var request = new InternalClusterAction.InitJoin(control.settings().config());
+        for (int i = 0; i < requests; i++) {
+            Cluster.get(control).clusterCore().tell(request, asker);
+        }
+
+        join("gpu", 1);
+
+        awaitMembers(control, 2);
+        await("an answer").atMost(DEADLINE).until(() -> answers.get() > 0);
+        assertThat(answers.get()).isLessThan(requests);
     }
 }
