@@ -26,7 +26,7 @@ public final class PythonCharacters {
     private PythonCharacters() {}
 
     /** Whether {@code str.strip()} removes the character. */
-    public static boolean isSpace(char c) {
+    public static boolean isSpace(int c) {
         return c <= 0x20 ? (c >= 0x9 && c <= 0xD) || c >= 0x1C : c == 0x85 || isUnicodeSpace(c);
     }
 
@@ -35,7 +35,7 @@ public final class PythonCharacters {
         return c <= 0x20 ? (c >= 0x9 && c <= 0xD) || c == 0x20 : c == 0x85 || isUnicodeSpace(c);
     }
 
-    private static boolean isUnicodeSpace(char c) {
+    private static boolean isUnicodeSpace(int c) {
         if (c < 0x1680) {
             return c == 0xA0;
         }
@@ -46,6 +46,11 @@ public final class PythonCharacters {
                 || c == 0x202F
                 || c == 0x205F
                 || c == 0x3000;
+    }
+
+    /** Whether {@code str.splitlines()} ends a line at the character. */
+    public static boolean isLineEnd(char c) {
+        return c <= 0x1E ? (c >= 0xA && c <= 0xD) || c >= 0x1C : c == 0x85 || c == 0x2028 || c == 0x2029;
     }
 
     static boolean isAsciiLetter(int c) {

@@ -3,7 +3,7 @@ package org.steelworks.text;
 import com.ibm.icu.lang.UCharacter;
 import com.ibm.icu.util.ULocale;
 
-/** Methods of Python's {@code str} that Data-Juicer's operators use, with their results. */
+/** Methods of Python's {@code str} that Data-Juicer's operators and chat templates use, with their results. */
 public final class PythonText {
     private PythonText() {}
 
@@ -56,11 +56,17 @@ public final class PythonText {
 
     /** {@code str.strip()}. */
     public static String strip(String text) {
-        int start = 0;
-        while (start < text.length() && PythonCharacters.isSpace(text.charAt(start))) {
-            start++;
-        }
+        int start = skipSpace(text, 0);
         return text.substring(start, trimmedEnd(text, start));
+    }
+
+    /** The first index at or after {@code from} that is not whitespace. */
+    public static int skipSpace(String text, int from) {
+        int at = from;
+        while (at < text.length() && PythonCharacters.isSpace(text.charAt(at))) {
+            at++;
+        }
+        return at;
     }
 
     /** {@code str.rstrip()}. */
@@ -96,7 +102,7 @@ public final class PythonText {
             if (c > 0x1E && c < 0x85) {
                 continue;
             }
-            if (isLineEnd(c)) {
+            if (PythonCharacters.isLineEnd(c)) {
                 count++;
                 longest = Math.max(longest, i - start - secondHalves);
                 i += c == '\r' && i + 1 < chars.length && chars[i + 1] == '\n' ? 1 : 0;
@@ -128,9 +134,5 @@ public final class PythonText {
             end -= Character.charCount(word.codePointBefore(end));
         }
         return word.substring(start, end);
-    }
-
-    private static boolean isLineEnd(char c) {
-        return c <= 0x1E ? (c >= 0xA && c <= 0xD) || c >= 0x1C : c == 0x85 || c == 0x2028 || c == 0x2029;
     }
 }

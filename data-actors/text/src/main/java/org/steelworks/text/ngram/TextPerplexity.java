@@ -27,7 +27,7 @@ public final class TextPerplexity implements ToDoubleFunction<String> {
         long length = 0;
         for (int start = 0; start < joined.length(); ) {
             int end = start;
-            while (end < joined.length() && !endsLine(joined.charAt(end))) {
+            while (end < joined.length() && !PythonCharacters.isLineEnd(joined.charAt(end))) {
                 end++;
             }
             byte[] line = joined.substring(start, end).getBytes(StandardCharsets.UTF_8);
@@ -37,10 +37,6 @@ public final class TextPerplexity implements ToDoubleFunction<String> {
         }
         // Not Math.pow, which may differ between machines in the last bit.
         return length == 0 ? 0 : StrictMath.pow(10, -score / length);
-    }
-
-    private static boolean endsLine(char c) {
-        return (c >= '\n' && c <= '\r') || (c >= 0x1C && c <= 0x1E) || c == 0x85 || c == 0x2028 || c == 0x2029;
     }
 
     private static long words(String text, int from, int to) {

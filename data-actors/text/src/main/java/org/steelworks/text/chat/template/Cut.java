@@ -2,8 +2,9 @@ package org.steelworks.text.chat.template;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.text.PythonCharacters;
+import org.steelworks.text.PythonText;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.PythonSpace;
 
 /** Parts of texts, as Python's methods cut them. */
 final class Cut {
@@ -24,7 +25,7 @@ final class Cut {
     }
 
     private static boolean isOf(int c, String characters) {
-        return characters == null ? PythonSpace.is(c) : characters.indexOf(c) >= 0;
+        return characters == null ? PythonCharacters.isSpace(c) : characters.indexOf(c) >= 0;
     }
 
     /** The pieces between separators, at most so many cuts from the left. */
@@ -58,14 +59,14 @@ final class Cut {
     static List<Object> words(MarkedText text, int cuts) {
         List<Object> words = new ArrayList<>();
         String all = text.toString();
-        int from = PythonSpace.skip(all, 0);
+        int from = PythonText.skipSpace(all, 0);
         while (from < all.length() && words.size() < cuts) {
             int to = from;
-            while (to < all.length() && !PythonSpace.is(all.charAt(to))) {
+            while (to < all.length() && !PythonCharacters.isSpace(all.charAt(to))) {
                 to++;
             }
             words.add(text.cut(from, to));
-            from = PythonSpace.skip(all, to);
+            from = PythonText.skipSpace(all, to);
         }
         if (from < all.length()) {
             words.add(text.cut(from, all.length()));
@@ -78,8 +79,7 @@ final class Cut {
         String all = text.toString();
         int from = 0;
         for (int at = 0; at < all.length(); at++) {
-            char c = all.charAt(at);
-            if ((c >= '\n' && c <= '\r') || (c >= 0x1C && c <= 0x1E) || c == 0x85 || c == 0x2028 || c == 0x2029) {
+            if (PythonCharacters.isLineEnd(all.charAt(at))) {
                 int next = at + (all.startsWith("\r\n", at) ? 2 : 1);
                 lines.add(text.cut(from, withEnds ? next : at));
                 from = next;

@@ -6,8 +6,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.text.PythonText;
 import org.steelworks.text.chat.template.Token.Kind;
-import org.steelworks.text.chat.template.value.PythonSpace;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
@@ -81,11 +81,11 @@ final class Lexer {
         String text = all.substring(at, to);
         int begin = text.lastIndexOf('\n') + 1;
         if (control == '-') {
-            text = text.substring(0, PythonSpace.end(text));
+            text = PythonText.stripTrailing(text);
         } else if (control != '+'
                 && !isOutput
                 && (begin > 0 || beginsLine)
-                && PythonSpace.skip(text, begin) == text.length()) {
+                && PythonText.skipSpace(text, begin) == text.length()) {
             text = text.substring(0, begin);
         }
         add(Kind.TEXT, text, at);
@@ -94,7 +94,7 @@ final class Lexer {
     private void raw(boolean strips) {
         beginsLine = false;
         if (strips) {
-            at = PythonSpace.skip(all, at);
+            at = PythonText.skipSpace(all, at);
             beginsLine = all.charAt(at - 1) == '\n';
         }
         Matcher end = END_RAW.matcher(all);
@@ -120,7 +120,7 @@ final class Lexer {
     private void behind(String control, boolean takesLineBreak) {
         int end = at;
         if (control.equals("-")) {
-            at = PythonSpace.skip(all, at);
+            at = PythonText.skipSpace(all, at);
         } else if (control.isEmpty() && takesLineBreak && all.startsWith("\n", at)) {
             at++;
         }
@@ -134,7 +134,7 @@ final class Lexer {
         Deque<Character> open = new ArrayDeque<>();
         Matcher word = WORD.matcher(all);
         while (true) {
-            at = PythonSpace.skip(all, at);
+            at = PythonText.skipSpace(all, at);
             if (at >= all.length()) {
                 throw new UnknownConstruct(begin, "a tag without end");
             }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import org.steelworks.text.PythonCharacters;
 import org.steelworks.text.chat.template.value.Arguments;
 import org.steelworks.text.chat.template.value.Callable;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.chat.template.value.PythonSpace;
 import org.steelworks.text.chat.template.value.Run;
 import org.steelworks.text.chat.template.value.TextBuilder;
 import org.steelworks.text.chat.template.value.Tuple;
@@ -96,7 +96,7 @@ final class TextMethods {
             Map.entry("isdigit", (run, text, given) -> isAll(none(run, text, given), Character::isDigit)),
             Map.entry("isdecimal", (run, text, given) -> isAll(none(run, text, given), Character::isDigit)),
             Map.entry("isnumeric", (run, text, given) -> isAll(none(run, text, given), Character::isDigit)),
-            Map.entry("isspace", (run, text, given) -> isAll(none(run, text, given), PythonSpace::is)),
+            Map.entry("isspace", (run, text, given) -> isAll(none(run, text, given), PythonCharacters::isSpace)),
             Map.entry(
                     "isascii",
                     (run, text, given) ->
