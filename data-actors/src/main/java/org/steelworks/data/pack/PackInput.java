@@ -22,6 +22,8 @@ import org.steelworks.text.encoding.Encoding;
 
 /** The texts of one file that is packed, read like those that are cleaned. */
 final class PackInput {
+    static final int LONGEST_LINE = 1 << 29;
+
     private static final int REPORT_EVERY_ROWS = 256;
     /** What cleaning writes: a text in {@code text}, which may be empty. */
     private static final RawParser PLAIN = RawFormat.JSONL.parser(ReadingRules.CORRECTED, TextField.TEXT);
@@ -47,8 +49,7 @@ final class PackInput {
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
         FormatScan.Found found = fields == FieldRule.WANJUAN
                 ? new FormatScan.Found(RawFormat.WANJUAN, Container.LINES, Encoding.UTF_8)
-                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.USUAL, LineReader.LONGEST_LINE)
-                        .found();
+                : new FormatScan(file.name(), file.path(), TextField.TEXT, TextFiles.USUAL, LONGEST_LINE).found();
         return new PackInput(file, found);
     }
 
@@ -59,7 +60,7 @@ final class PackInput {
      */
     void forEach(Consumer<Row> rows, LongConsumer progress) throws IOException {
         RawParser parser = found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
-        int longest = found.container() == Container.LINES ? LineReader.LONGEST_LINE : LONGEST_DOCUMENT;
+        int longest = found.container() == Container.LINES ? LONGEST_LINE : LONGEST_DOCUMENT;
         Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
         OpenRecords open = OpenRecords.open(
                 file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);

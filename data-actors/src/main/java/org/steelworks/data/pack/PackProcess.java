@@ -1,14 +1,19 @@
 package org.steelworks.data.pack;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.LineSource;
 import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
+import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Packs a list of files into one series of shards: all files by the corrected rules, one process's share by the original's. */
@@ -16,7 +21,7 @@ final class PackProcess {
     private static final long REPORT_EVERY_ROWS = 256;
 
     /** What is shared by the processes of one packing. */
-    record Shared(PackSpec spec, OrderedEncoder encoder, Quarantine quarantine, Tally tally) {}
+    record Shared(PackSpec spec, OrderedEncoder encoder, RejectLog quarantine, Tally tally) {}
 
     private final Shared shared;
     private final Packer packer;
@@ -67,9 +72,19 @@ final class PackProcess {
             return;
         }
         RawFile.Counted counted = RawFile.open(file.path(), 0);
-        try (LineReader lines = new LineReader(RawFile.unpacked(file.name(), counted))) {
-            for (LineReader.Line line = lines.next(); line != null && !stopped(); line = lines.next()) {
-                row(file, line);
+        InputStream in = RawFile.unpacked(file.name(), counted);
+        try (LineSource lines = new LineSource(in, 0, Long.MAX_VALUE, PackInput.LONGEST_LINE, true)) {
+            long blankLines = 0;
+            for (RawLine line = lines.next(); line != null; line = lines.next()) {
+                if (line.last()) {
+                    throw new IOException(line.problem());
+                }
+                if (stopped()) {
+                    break;
+                }
+                // A blank line is reported as a problem, but Steel-LLM parses it like any other row.
+                row(file, line, line.problem().isEmpty() || lines.blankLines() > blankLines);
+                blankLines = lines.blankLines();
                 if (line.number() % REPORT_EVERY_ROWS == 0) {
                     shared.tally().report(file, counted.count(), packer.sealed());
                 }
@@ -97,12 +112,25 @@ final class PackProcess {
         }
     }
 
-    /** One row by the original's rules. */
-    private void row(InputFiles.Input file, LineReader.Line line) {
-        FieldRule.Row row =
-                line.isReadable() ? rules.fields().read(line.text()) : new FieldRule.Unusable(line.problem(), true);
+    /** One row by Steel-LLM's rules; {@code complete} is false for a line that exceeds the limit. */
+    private void row(InputFiles.Input file, RawLine line, boolean complete) {
+        String json = "";
+        FieldRule.Row row;
+        try {
+            if (complete) {
+                json = StrictUtf8.decode(line.bytes());
+                row = rules.fields().read(json);
+            } else {
+                row = new FieldRule.Unusable("the line is longer than " + PackInput.LONGEST_LINE + " bytes", true);
+            }
+        } catch (CharacterCodingException e) {
+            row = new FieldRule.Unusable("the line is not valid UTF-8", true);
+        }
         if (row instanceof FieldRule.Unusable unusable) {
-            unusable(file, line, unusable);
+            shared.quarantine().add(new Reject(file.name(), line.number(), unusable.reason(), json));
+            if (unusable.stops()) {
+                stop(file, line.number(), unusable.reason());
+            }
             return;
         }
         String text = ((FieldRule.Text) row).text();
@@ -110,13 +138,6 @@ final class PackProcess {
         // The original counts the rows of a file that it accepted, so a group never spans files.
         if (group.size() == ((PackRules.Original) rules).groupRows()) {
             release(file, line.number());
-        }
-    }
-
-    private void unusable(InputFiles.Input file, LineReader.Line line, FieldRule.Unusable row) {
-        shared.quarantine().add(new Reject(file.name(), line.number(), row.reason(), line.text()));
-        if (row.stops()) {
-            stop(file, line.number(), row.reason());
         }
     }
 

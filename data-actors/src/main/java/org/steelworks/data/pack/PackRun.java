@@ -47,7 +47,7 @@ public final class PackRun {
             ShardFolder folder = ShardFolder.begin(spec.out(), spec.tokenizer());
             boolean published = false;
             Tally tally = new Tally(inputs.bytes(), listener);
-            try (Quarantine quarantine = new Quarantine(folder.aside());
+            try (RejectLog quarantine = new RejectLog(folder.aside());
                     OrderedEncoder encoder = new OrderedEncoder(tokenizer, spec.parallelism())) {
                 PackProcess.Shared shared = new PackProcess.Shared(spec, encoder, quarantine, tally);
                 PackRun run = new PackRun(shared, tokenizer, inputs);

@@ -243,6 +243,29 @@ class PackRunTest {
     }
 
     @Test
+    void shouldNumberLinesAtEveryLineEndAndStopAtInvalidUtf8ByTheOriginalRules() throws IOException {
+        String rows = "{\"text\":\"abcdefgh\"}\r\n{\"text\":\"b\"}\r{\"text\":\"c\"}\n\u00c3\n{\"text\":\"d\"}";
+        Files.writeString(in.resolve("a.jsonl"), rows, StandardCharsets.ISO_8859_1);
+
+        assertThat(PackRun.run(byOriginalRules(), p -> {}).documents()).isEqualTo(3);
+        assertThat(Files.readAllLines(folder.resolve("out/quarantine.jsonl")))
+                .hasSize(2)
+                .startsWith(
+                        "{\"source\":\"a.jsonl\",\"line\":4,\"reason\":\"the line is not valid UTF-8\",\"excerpt\":\"\"}");
+    }
+
+    @Test
+    void shouldParseABlankLineAsARowByTheOriginalRules() throws IOException {
+        Files.writeString(in.resolve("a.jsonl"), "{\"text\":\"abcdefgh\"}\n \t\n{\"text\":\"b\"}\n");
+
+        PackRun.run(byOriginalRules(), p -> {});
+
+        assertThat(Files.readAllLines(folder.resolve("out/quarantine.jsonl")).get(0))
+                .startsWith("{\"source\":\"a.jsonl\",\"line\":2,")
+                .endsWith("\"excerpt\":\" \\t\"}");
+    }
+
+    @Test
     void shouldReadZstdWithALongWindowByTheOriginalRules() throws IOException {
         Path file = in.resolve("a.jsonl.zst");
         try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(file))) {

@@ -15,8 +15,15 @@ public final class Quarantine {
 
     /** One line, without its end. */
     public static String line(String set, Reject reject) {
-        ObjectNode node = JSON.createObjectNode();
-        node.put("set", set);
+        return line(JSON.createObjectNode().put("set", set), reject);
+    }
+
+    /** The same for packing, which has no input sets. */
+    public static String line(Reject reject) {
+        return line(JSON.createObjectNode(), reject);
+    }
+
+    private static String line(ObjectNode node, Reject reject) {
         node.put("source", reject.source());
         node.put(LINE, reject.line());
         node.put("reason", reject.reason());

@@ -1,7 +1,5 @@
 package org.steelworks.data.pack;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,17 +9,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.unit.Quarantine;
 
 /** Keeps every row that became no document: all of them in {@code quarantine.jsonl}, the first ones in memory. */
-final class Quarantine implements AutoCloseable {
-    private static final JsonMapper JSON = new JsonMapper();
-
+final class RejectLog implements AutoCloseable {
     private final Path file;
     private final List<Reject> first = new ArrayList<>();
     private BufferedWriter writer;
     private long count;
 
-    Quarantine(Path folder) {
+    RejectLog(Path folder) {
         this.file = folder.resolve("quarantine.jsonl");
     }
 
@@ -30,14 +27,11 @@ final class Quarantine implements AutoCloseable {
         if (first.size() < PackReport.FIRST_REJECTS) {
             first.add(reject);
         }
-        ObjectNode row = JSON.createObjectNode();
-        row.put("source", reject.source()).put("line", reject.line());
-        row.put("reason", reject.reason()).put("excerpt", reject.excerpt());
         try {
             if (writer == null) {
                 writer = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
             }
-            writer.write(row + "\n");
+            writer.write(Quarantine.line(reject) + "\n");
         } catch (IOException e) {
             throw new UncheckedIOException(file + ": a bad row cannot be recorded", e);
         }
