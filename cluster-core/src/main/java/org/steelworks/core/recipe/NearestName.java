@@ -9,8 +9,17 @@ public final class NearestName {
 
     /** The nearest of the known names; empty where none is near. */
     public static Optional<String> of(String typed, Collection<String> known) {
+        return within(Math.max(2, typed.length() / 3), typed, known);
+    }
+
+    /** The nearest of the known names, however far it is; null if there are none. */
+    public static String atAnyDistance(String typed, Collection<String> known) {
+        return within(Integer.MAX_VALUE - 1, typed, known).orElse(null);
+    }
+
+    private static Optional<String> within(int maxDistance, String typed, Collection<String> known) {
         String best = null;
-        int bestDistance = Math.max(2, typed.length() / 3) + 1;
+        int bestDistance = maxDistance + 1;
         for (String name : known) {
             int distance = distance(typed, name);
             if (distance < bestDistance) {

@@ -6,52 +6,81 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import org.steelworks.core.recipe.YamlValue.Place;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
  * Parses YAML into values that know their line. One document; duplicate keys, aliases and nesting beyond
  * {@link #MAX_DEPTH} are refused.
  */
-final class YamlText {
+public final class YamlText {
     private static final int MAX_DEPTH = 16;
     private static final YAMLFactory FACTORY = new YAMLFactory();
 
     private final YAMLParser parser;
     private final IntFunction<Place> places;
+    private final Errors errors;
+    private final boolean dataJuicer;
 
-    private YamlText(YAMLParser parser, IntFunction<Place> places) {
+    /** Makes the exception for text that cannot be used. */
+    public interface Errors {
+        RuntimeException at(int line, String what, String hint);
+    }
+
+    private YamlText(YAMLParser parser, IntFunction<Place> places, Errors errors, boolean dataJuicer) {
         this.parser = parser;
         this.places = places;
+        this.errors = errors;
+        this.dataJuicer = dataJuicer;
     }
 
     /**
-     * Parses a text.
+     * Parses a run's recipe or an override.
      *
      * @param places line number, from 1, to place
-     * @throws RecipeException when it is no YAML that a recipe may use
+     * @throws RecipeException if it is not YAML that a recipe may use
      */
     static YamlValue parse(String text, IntFunction<Place> places) {
+        Errors errors = (line, what, hint) -> new RecipeException(List.of(
+                new RecipeProblem(RecipeProblem.Code.SYNTAX, places.apply(line).toString(), "", what, hint)));
+        return parse(text, places, errors, false);
+    }
+
+    /**
+     * Parses a Data-Juicer recipe. A key may be repeated with the same value, as published recipes do. A syntax error is
+     * reported on the line where the scanner stopped, not on the line of the last valid token.
+     */
+    public static YamlValue parseDataJuicer(String text, String file, Errors errors) {
+        return parse(text, line -> new Place(Origin.Kind.FILE, file, line), errors, true);
+    }
+
+    private static YamlValue parse(String text, IntFunction<Place> places, Errors errors, boolean dataJuicer) {
         try (YAMLParser parser = FACTORY.createParser(text)) {
-            YamlText yaml = new YamlText(parser, places);
+            YamlText yaml = new YamlText(parser, places, errors, dataJuicer);
             if (parser.nextToken() == null) {
                 return new YamlValue.Fields(Map.of(), places.apply(1));
             }
             YamlValue value = yaml.value(0);
             if (parser.nextToken() != null) {
-                throw yaml.refuse("a second document begins here", "Keep one document in a recipe");
+                throw yaml.refuse("a second YAML document begins here", "Keep one document in a recipe");
             }
             return value;
         } catch (JsonProcessingException e) {
             int line = e.getLocation() == null ? 1 : Math.max(1, e.getLocation().getLineNr());
-            throw syntax(
-                    places.apply(line),
-                    "this is no YAML: " + firstLine(e.getOriginalMessage()),
-                    "Check indentation, quotes and brackets around this line");
+            String problem = e.getOriginalMessage().strip().split("\n")[0];
+            if (dataJuicer && e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
+                line = marked.getProblemMark().getLine() + 1;
+                problem = (marked.getContext() == null ? "" : marked.getContext() + ": ") + marked.getProblem();
+            }
+            throw errors.at(
+                    line, "this is not YAML: " + problem, "Check indentation, quotes and brackets around this line");
         } catch (IOException e) {
             throw new UncheckedIOException("reading a text in memory failed", e);
         }
@@ -62,7 +91,7 @@ final class YamlText {
             throw refuse("values nest deeper than " + MAX_DEPTH, "A recipe needs four levels at most");
         }
         if (parser.isCurrentAlias()) {
-            throw refuse("an alias (*" + parser.getText() + ") stands here", "Write the value itself");
+            throw refuse("aliases (*" + parser.getText() + ") are not supported", "Write the value itself");
         }
         JsonToken token = parser.currentToken();
         if (token == JsonToken.START_OBJECT) {
@@ -71,7 +100,25 @@ final class YamlText {
         if (token == JsonToken.START_ARRAY) {
             return items(depth);
         }
-        return new YamlValue.Scalar(token == JsonToken.VALUE_NULL ? null : parser.getText(), here());
+        String text = token == JsonToken.VALUE_NULL ? null : parser.getText();
+        return new YamlValue.Scalar(text, typed(token, text), here());
+    }
+
+    private Object typed(JsonToken token, String text) throws IOException {
+        try {
+            return switch (token) {
+                case VALUE_TRUE, VALUE_FALSE -> token == JsonToken.VALUE_TRUE;
+                case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+                case VALUE_NUMBER_INT -> {
+                    Number number = parser.getNumberValue();
+                    yield number instanceof BigInteger ? number : Long.valueOf(number.longValue());
+                }
+                default -> text;
+            };
+        } catch (JsonProcessingException | NumberFormatException e) {
+            // Such as .inf, which is a valid path or name. A reader that needs a number rejects NaN.
+            return Double.NaN;
+        }
     }
 
     private YamlValue fields(int depth) throws IOException {
@@ -80,14 +127,21 @@ final class YamlText {
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             Place keyPlace = here();
-            if (fields.containsKey(name)) {
+            YamlValue.Field first = fields.get(name);
+            if (first != null && !dataJuicer) {
                 throw refuse(
-                        "the key '" + name + "' stands here a second time; the first is at "
-                                + fields.get(name).keyPlace(),
-                        "Keep one of them");
+                        "the key '" + name + "' is repeated; the first is at " + first.keyPlace(), "Keep one of them");
             }
             parser.nextToken();
-            fields.put(name, new YamlValue.Field(keyPlace, value(depth + 1)));
+            YamlValue value = value(depth + 1);
+            if (first != null && !content(first.value()).equals(content(value))) {
+                throw errors.at(
+                        keyPlace.line(),
+                        "key \"" + name + "\" was given on line "
+                                + first.value().line() + " with another value",
+                        "Keep one of them");
+            }
+            fields.putIfAbsent(name, new YamlValue.Field(keyPlace, value));
         }
         return new YamlValue.Fields(fields, start);
     }
@@ -105,17 +159,15 @@ final class YamlText {
         return places.apply(parser.currentTokenLocation().getLineNr());
     }
 
-    private RecipeException refuse(String what, String hint) {
-        return syntax(here(), what, hint);
+    private RuntimeException refuse(String what, String hint) {
+        return errors.at(parser.currentTokenLocation().getLineNr(), what, hint);
     }
 
-    private static RecipeException syntax(Place place, String what, String hint) {
-        return new RecipeException(
-                List.of(new RecipeProblem(RecipeProblem.Code.SYNTAX, place.toString(), "", what, hint)));
-    }
-
-    private static String firstLine(String message) {
-        int end = message.indexOf('\n');
-        return end < 0 ? message : message.substring(0, end);
+    /** What two scalars or lists must share to count as the same. */
+    private static Object content(YamlValue value) {
+        if (value instanceof YamlValue.Items items) {
+            return items.values().stream().map(YamlText::content).toList();
+        }
+        return value instanceof YamlValue.Scalar scalar ? Optional.ofNullable(scalar.value()) : new Object();
     }
 }

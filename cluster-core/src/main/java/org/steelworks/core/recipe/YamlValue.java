@@ -4,8 +4,13 @@ import java.util.List;
 import java.util.Map;
 
 /** A value of a recipe and the place where it stands. */
-sealed interface YamlValue {
+public sealed interface YamlValue {
     Place place();
+
+    /** The line on which the value begins, from 1. */
+    default int line() {
+        return place().line();
+    }
 
     /** What a person would call it. */
     String described();
@@ -22,8 +27,13 @@ sealed interface YamlValue {
         }
     }
 
-    /** Text, number, truth value or null; {@code text} is null for null. */
-    record Scalar(String text, Place place) implements YamlValue {
+    /**
+     * A string, number, boolean or null.
+     *
+     * @param text as written; null for null
+     * @param value as YAML types it: String, Long, BigInteger, Double, Boolean or null
+     */
+    record Scalar(String text, Object value, Place place) implements YamlValue {
         @Override
         public String described() {
             return text == null ? "null" : "'" + text + "'";

@@ -2,6 +2,7 @@ package org.steelworks.data.clean.recipe;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.core.recipe.NearestName;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter.Language;
 import org.steelworks.text.fasttext.LabelModel;
@@ -44,7 +45,7 @@ final class LanguageIdModels {
     private static void checkKnown(String language, List<String> known, Path file) {
         if (!known.contains(language)) {
             throw new IllegalArgumentException("lang \"" + language + "\" is no label of " + file
-                    + ", so nothing would be kept by it; nearest is \"" + NearestName.of(language, known)
+                    + ", so nothing would be kept by it; nearest is \"" + NearestName.atAnyDistance(language, known)
                     + "\", it has " + known.size() + ": "
                     + String.join(", ", known.subList(0, Math.min(NAMED, known.size())))
                     + (known.size() > NAMED ? ", ..." : ""));

@@ -3,6 +3,7 @@ package org.steelworks.data.clean.recipe;
 import static java.util.Map.entry;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -10,6 +11,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.steelworks.core.recipe.NearestName;
+import org.steelworks.core.recipe.YamlText;
+import org.steelworks.core.recipe.YamlValue;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 
@@ -84,7 +88,7 @@ public final class OperatorRecipeReader {
     public RecipeFile bundledFile(String name) {
         if (!BUNDLED.contains(name)) {
             throw new IllegalArgumentException("no recipe is called \"" + name + "\"; nearest is "
-                    + NearestName.of(name, BUNDLED) + ", all are " + String.join(", ", BUNDLED));
+                    + NearestName.atAnyDistance(name, BUNDLED) + ", all are " + String.join(", ", BUNDLED));
         }
         String file = name + ".yaml";
         return read(file, TextTables.text("/recipes/" + file));
@@ -97,20 +101,19 @@ public final class OperatorRecipeReader {
      * @throws OperatorRecipeException if the recipe cannot be used as it stands
      */
     public RecipeFile read(String file, String yaml) {
-        YamlNode root = YamlTree.parse(file, yaml);
-        if (!(root instanceof YamlNode.Mapping mapping)) {
+        YamlValue root = parse(file, yaml);
+        if (!(root instanceof YamlValue.Fields)) {
             throw new OperatorRecipeException(
-                    file, root.line(), "expected keys such as \"process:\", found " + root.described());
+                    file, root.line(), "expected keys such as \"process:\", found " + described(root));
         }
-        Map<String, YamlNode> keys = withoutRepeats(file, mapping);
         List<String> unused = new ArrayList<>();
-        for (YamlNode.Entry entry : mapping.entries()) {
-            if (!entry.key().equals(PROCESS) && !unused.contains(entry.key())) {
+        for (Entry entry : entries(root)) {
+            if (!entry.key().equals(PROCESS)) {
                 checkSetting(file, entry);
                 unused.add(entry.key());
             }
         }
-        YamlNode process = keys.get(PROCESS);
+        YamlValue process = process(root);
         if (process == null) {
             throw new OperatorRecipeException(file, 0, "key \"process\" is missing; it lists the operators in order");
         }
@@ -133,16 +136,15 @@ public final class OperatorRecipeReader {
      * @throws OperatorRecipeException if the text has no list of operators
      */
     public static List<Path> namedModels(String file, String yaml) {
-        if (!(YamlTree.parse(file, yaml) instanceof YamlNode.Mapping root)
-                || !(withoutRepeats(file, root).get(PROCESS) instanceof YamlNode.Sequence process)) {
+        if (!(process(parse(file, yaml)) instanceof YamlValue.Items process)) {
             throw new OperatorRecipeException(file, 0, "key \"process\" must list the operators in order");
         }
         List<Path> models = new ArrayList<>();
-        for (YamlNode item : process.items()) {
-            for (YamlNode.Entry operator : entries(item)) {
-                for (YamlNode.Entry parameter : entries(operator.value())) {
+        for (YamlValue item : process.values()) {
+            for (Entry operator : entries(item)) {
+                for (Entry parameter : entries(operator.value())) {
                     if (parameter.key().endsWith(Arguments.MODEL_SUFFIX)
-                            && parameter.value() instanceof YamlNode.Scalar scalar
+                            && parameter.value() instanceof YamlValue.Scalar scalar
                             && scalar.value() instanceof String path
                             && !path.isEmpty()) {
                         models.add(folder(file).resolve(path).normalize());
@@ -153,8 +155,38 @@ public final class OperatorRecipeReader {
         return models;
     }
 
-    private static List<YamlNode.Entry> entries(YamlNode node) {
-        return node instanceof YamlNode.Mapping mapping ? mapping.entries() : List.of();
+    private static YamlValue parse(String file, String yaml) {
+        return YamlText.parseDataJuicer(
+                yaml, file, (line, what, hint) -> new OperatorRecipeException(file, line, what + ". " + hint));
+    }
+
+    /** The value of the key {@code process}, or null. */
+    private static YamlValue process(YamlValue root) {
+        return root instanceof YamlValue.Fields map && map.fields().containsKey(PROCESS)
+                ? map.fields().get(PROCESS).value()
+                : null;
+    }
+
+    private record Entry(int line, String key, YamlValue value) {}
+
+    private static List<Entry> entries(YamlValue node) {
+        List<Entry> entries = new ArrayList<>();
+        if (node instanceof YamlValue.Fields map) {
+            map.fields()
+                    .forEach((key, field) ->
+                            entries.add(new Entry(field.keyPlace().line(), key, field.value())));
+        }
+        return entries;
+    }
+
+    /** Names the type of a string, because {@code "5"} and {@code 5} differ here. */
+    private static String described(YamlValue node) {
+        if (node instanceof YamlValue.Scalar scalar) {
+            return scalar.value() instanceof String text
+                    ? "text \"" + text + "\""
+                    : scalar.text() == null ? "nothing" : scalar.text();
+        }
+        return node.described();
     }
 
     private static String recipeName(String file) {
@@ -162,23 +194,7 @@ public final class OperatorRecipeReader {
                 .replaceFirst("\\.ya?ml$", "");
     }
 
-    private static Map<String, YamlNode> withoutRepeats(String file, YamlNode.Mapping mapping) {
-        Map<String, YamlNode> values = new HashMap<>();
-        for (YamlNode.Entry entry : mapping.entries()) {
-            YamlNode earlier = values.put(entry.key(), entry.value());
-            // A published recipe repeats text_keys with the same value; that is harmless.
-            if (earlier != null && !YamlNode.sameContent(earlier, entry.value())) {
-                throw new OperatorRecipeException(
-                        file,
-                        entry.line(),
-                        "key \"" + entry.key() + "\" was given on line " + earlier.line()
-                                + " with another value; keep one of them");
-            }
-        }
-        return values;
-    }
-
-    private static void checkSetting(String file, YamlNode.Entry entry) {
+    private static void checkSetting(String file, Entry entry) {
         ValueKind kind = SETTINGS.get(entry.key());
         if (kind == null) {
             TreeSet<String> known = new TreeSet<>(SETTINGS.keySet());
@@ -194,38 +210,38 @@ public final class OperatorRecipeReader {
         }
     }
 
-    private static boolean isTextKey(YamlNode node) {
-        YamlNode first =
-                node instanceof YamlNode.Sequence sequence && sequence.items().size() == 1
-                        ? sequence.items().get(0)
+    private static boolean isTextKey(YamlValue node) {
+        YamlValue first =
+                node instanceof YamlValue.Items sequence && sequence.values().size() == 1
+                        ? sequence.values().get(0)
                         : node;
-        return first instanceof YamlNode.Scalar scalar && "text".equals(scalar.value());
+        return first instanceof YamlValue.Scalar scalar && "text".equals(scalar.value());
     }
 
-    private List<Operator> operators(String file, YamlNode process, ModelStamps models) {
-        if (!(process instanceof YamlNode.Sequence list)) {
+    private List<Operator> operators(String file, YamlValue process, ModelStamps models) {
+        if (!(process instanceof YamlValue.Items list)) {
             throw new OperatorRecipeException(
-                    file, process.line(), "process must be a list of operators, found " + process.described());
+                    file, process.line(), "process must be a list of operators, found " + described(process));
         }
-        if (list.items().isEmpty()) {
+        if (list.values().isEmpty()) {
             throw new OperatorRecipeException(file, list.line(), "process lists no operator; name at least one");
         }
         List<Operator> operators = new ArrayList<>();
-        for (YamlNode item : list.items()) {
+        for (YamlValue item : list.values()) {
             operators.add(operator(file, item, models));
         }
         return operators;
     }
 
-    private Operator operator(String file, YamlNode item, ModelStamps models) {
-        if (!(item instanceof YamlNode.Mapping mapping) || mapping.entries().size() != 1) {
-            String found = item instanceof YamlNode.Mapping several
-                    ? several.entries().size() + " keys; indent parameters deeper than the operator"
-                    : item.described();
+    private Operator operator(String file, YamlValue item, ModelStamps models) {
+        if (!(item instanceof YamlValue.Fields mapping) || mapping.fields().size() != 1) {
+            String found = item instanceof YamlValue.Fields several
+                    ? several.fields().size() + " keys; indent parameters deeper than the operator"
+                    : described(item);
             throw new OperatorRecipeException(
                     file, item.line(), "expected one operator such as \"- clean_email_mapper:\", found " + found);
         }
-        YamlNode.Entry named = mapping.entries().get(0);
+        Entry named = entries(item).get(0);
         OperatorEntry known =
                 registry.find(named.key()).orElseThrow(() -> unknown(file, named, "operator", registry.names()));
         try {
@@ -240,17 +256,16 @@ public final class OperatorRecipeReader {
         return parent == null ? Path.of("/") : parent;
     }
 
-    private static Map<String, Object> arguments(String file, OperatorEntry operator, YamlNode node) {
+    private static Map<String, Object> arguments(String file, OperatorEntry operator, YamlValue node) {
         Map<String, Object> given = new HashMap<>();
-        if (node instanceof YamlNode.Scalar scalar && scalar.value() == null) {
+        if (node instanceof YamlValue.Scalar scalar && scalar.value() == null) {
             return given;
         }
-        if (!(node instanceof YamlNode.Mapping mapping)) {
+        if (!(node instanceof YamlValue.Fields)) {
             throw new OperatorRecipeException(
-                    file, node.line(), operator.name() + " takes parameters as keys, found " + node.described());
+                    file, node.line(), operator.name() + " takes parameters as keys, found " + described(node));
         }
-        withoutRepeats(file, mapping);
-        for (YamlNode.Entry entry : mapping.entries()) {
+        for (Entry entry : entries(node)) {
             OperatorParameter parameter = operator.parameters().stream()
                     .filter(p -> p.name().equals(entry.key()))
                     .findFirst()
@@ -261,25 +276,30 @@ public final class OperatorRecipeReader {
         return given;
     }
 
-    private static Object value(YamlNode node) {
-        return node instanceof YamlNode.Sequence sequence
-                ? sequence.items().stream()
-                        .map(item -> (String) ((YamlNode.Scalar) item).value())
+    private static Object value(YamlValue node) {
+        return node instanceof YamlValue.Items sequence
+                ? sequence.values().stream()
+                        .map(item -> (String) ((YamlValue.Scalar) item).value())
                         .toList()
-                : ((YamlNode.Scalar) node).value();
+                : ((YamlValue.Scalar) node).value();
     }
 
-    private static void checkKind(String file, YamlNode.Entry entry, ValueKind kind) {
+    private static void checkKind(String file, Entry entry, ValueKind kind) {
+        if (entry.value() instanceof YamlValue.Scalar scalar && scalar.value() instanceof BigInteger) {
+            throw new OperatorRecipeException(
+                    file,
+                    scalar.line(),
+                    "number " + scalar.text() + " is beyond " + Long.MAX_VALUE + ", the largest allowed");
+        }
         if (!kind.accepts(entry.value())) {
             throw new OperatorRecipeException(
                     file,
                     entry.line(),
-                    entry.key() + " must be " + kind.expected() + ", found "
-                            + entry.value().described());
+                    entry.key() + " must be " + kind.expected() + ", found " + described(entry.value()));
         }
     }
 
-    private static OperatorRecipeException unknownParameter(String file, OperatorEntry operator, YamlNode.Entry entry) {
+    private static OperatorRecipeException unknownParameter(String file, OperatorEntry operator, Entry entry) {
         List<String> names =
                 operator.parameters().stream().map(OperatorParameter::name).toList();
         if (names.isEmpty()) {
@@ -289,12 +309,12 @@ public final class OperatorRecipeReader {
         return unknown(file, entry, "parameter of " + operator.name(), names);
     }
 
-    private static OperatorRecipeException unknown(
-            String file, YamlNode.Entry entry, String what, Collection<String> known) {
+    private static OperatorRecipeException unknown(String file, Entry entry, String what, Collection<String> known) {
         return new OperatorRecipeException(
                 file,
                 entry.line(),
-                "unknown " + what + " \"" + entry.key() + "\"; nearest known is \"" + NearestName.of(entry.key(), known)
-                        + "\", all known are " + String.join(", ", known));
+                "unknown " + what + " \"" + entry.key() + "\"; nearest known is \""
+                        + NearestName.atAnyDistance(entry.key(), known) + "\", all known are "
+                        + String.join(", ", known));
     }
 }

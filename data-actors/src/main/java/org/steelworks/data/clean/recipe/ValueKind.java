@@ -1,5 +1,7 @@
 package org.steelworks.data.clean.recipe;
 
+import org.steelworks.core.recipe.YamlValue;
+
 /** The kinds of values that recipe keys and operator parameters take. */
 public enum ValueKind {
     WHOLE("a whole number"),
@@ -21,11 +23,11 @@ public enum ValueKind {
         return expected;
     }
 
-    boolean accepts(YamlNode node) {
-        if (node instanceof YamlNode.Sequence sequence) {
-            return this == TEXTS && sequence.items().stream().allMatch(TEXT::accepts);
+    boolean accepts(YamlValue node) {
+        if (node instanceof YamlValue.Items sequence) {
+            return this == TEXTS && sequence.values().stream().allMatch(TEXT::accepts);
         }
-        if (!(node instanceof YamlNode.Scalar scalar)) {
+        if (!(node instanceof YamlValue.Scalar scalar)) {
             return false;
         }
         Object value = scalar.value();

@@ -97,7 +97,7 @@ final class OperatorRecipeReaderTest {
                 "process:\\n  - text_length_filter: {min_len: 5, min_len: 6} | 2 | with another value",
                 "process:\\n  - text_length_filter: {min_len: 9, max_len: 5} | 2 | text_length_filter: min_len 9 is above max_len 5",
                 "process:\\n  - character_repetition_filter: {rep_len: 0} | 2 | rep_len 0 is below 1",
-                "process:\\n  - character_repetition_filter: {max_ratio: .nan} | 2 | Malformed numeric value '.nan'",
+                "process:\\n  - character_repetition_filter: {max_ratio: .nan} | 2 | max_ratio must be a number, found .nan",
                 "process:\\n  - chinese_convert_mapper: | 2 | mode s2t is not available; write mode: t2s",
                 "process:\\n  - fix_unicode_mapper: {normalization: NFX} | 2 | write NFC, NFD, NFKC or NFKD",
                 "process:\\n  - clean_email_mapper: {repl: '\\\\1'} | 2 | has a backslash",
