@@ -96,12 +96,13 @@ public record FixedRecipeKeys(Map<String, String> values) {
         return switch (key) {
             case SETS ->
                 sets(mine) == sets(theirs)
-                        ? " (`steel data mix` gives a run other weights, from its next steps on; the recipe stays as it is)"
+                        ? " (`steel data mix` changes the mixture weights from the run's next steps; the recipe stays "
+                                + "unchanged)"
                         : "";
             case STEPS -> " (`steel continue DIR --steps +N` gives a finished run more steps)";
             case THREADS ->
-                " (item 'threads' of the fingerprint: another number of threads gives other bits; --new-chapter goes on"
-                        + " with it)";
+                " (item 'threads' of the fingerprint: a different thread count changes the results; "
+                        + "--new-chapter resumes with it)";
             default -> "";
         };
     }

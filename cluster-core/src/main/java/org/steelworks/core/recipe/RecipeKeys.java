@@ -74,13 +74,14 @@ final class RecipeKeys {
     private static final List<RecipeKey> KEYS = new ArrayList<>();
 
     static {
-        key("kind", choice(RunKind.values(), RunKind::key), mustBeGiven(), ANY, "What the run does.");
+        key("kind", choice(RunKind.values(), RunKind::key), mustBeGiven(), ANY, "The kind of job.");
         key(
                 STAGES,
                 new ValueType.Stages(),
                 mustBeGiven(),
                 PIPELINE,
-                "Recipes that run one after another, each from the model of the one before: files, or written here.");
+                "Recipes that run in order, given as files or inline. Each stage starts from the previous "
+                        + "stage's model.");
         model();
         data();
         examples();
@@ -98,40 +99,48 @@ final class RecipeKeys {
                 PATH_OR_NULL,
                 builtIn(null),
                 TRAINING,
-                "Folder of checkpoints; null: in the run's folder.");
+                "Checkpoint folder; null: inside the run's folder.");
         key(
                 "checkpoint.every_steps",
                 STEPS,
                 builtIn(20_000L),
                 TRAINING,
-                "Steps between checkpoints; the last is saved.");
+                "Checkpoint interval in steps. The final step is always saved.");
         key(
                 "checkpoint.every_minutes",
                 NOT_NEGATIVE,
                 builtIn(30.0),
                 TRAINING,
-                "Minutes without a checkpoint after which one is saved; 0: never. These never evict the others.");
-        key("checkpoint.keep", COUNT, builtIn(3L), TRAINING, "Newest checkpoints that are kept.");
-        key("cluster.workers.min", COUNT, builtIn(1L), STAFFED, "Workers that must be free before the run starts.");
-        key("cluster.workers.max", COUNT, builtIn(8L), WORKING, "Workers that it takes at most.");
+                "Checkpoint interval in minutes; 0: off. These checkpoints never evict those of "
+                        + "checkpoint.every_steps.");
+        key("checkpoint.keep", COUNT, builtIn(3L), TRAINING, "Number of recent checkpoints to keep.");
+        key(
+                "cluster.workers.min",
+                COUNT,
+                builtIn(1L),
+                STAFFED,
+                "Minimum number of free workers needed to start the run.");
+        key("cluster.workers.max", COUNT, builtIn(8L), WORKING, "Maximum number of workers.");
         key(
                 "cluster.replicas",
                 new ValueType.Replicas(),
                 builtIn((long) ClusterSpec.ALL),
                 TRAINING,
-                "Workers that hold each bucket's state.");
+                "Number of workers that hold each bucket's optimizer state. Fewer than all shards the "
+                        + "optimizer state.");
         key(
                 "cluster.threads_per_worker",
                 new ValueType.Whole(1, 1024),
                 builtIn(1L),
                 STAFFED,
-                "Threads of a worker's kernels; results depend on it.");
+                "CPU threads per worker. Results depend on this number.");
         key(
                 "cluster.other_machines",
                 choice(ClusterSpec.OtherMachines.values(), ClusterSpec.OtherMachines::key),
                 builtIn("wait"),
                 TRAINING,
-                "When only workers that compute other bits are there: wait for others, or begin a new chapter with them.");
+                "What to do when no available worker reproduces the run's results bit for bit: wait, or start"
+                        + " a new chapter on the available workers.");
     }
 
     private RecipeKeys() {}
@@ -142,13 +151,14 @@ final class RecipeKeys {
                 CONFIG,
                 mustBeGiven(),
                 PRETRAINING,
-                "The architecture: a Hugging Face config.json, or a hub name.");
+                "Model architecture: a Hugging Face config.json or a hub name.");
         key(
                 "model.init",
                 MODEL_OR_NULL,
                 builtIn(null),
                 PRETRAINING,
-                "Hugging Face folder or hub name to start from; null: from the seed.");
+                "Initial weights: a Hugging Face folder or hub name; null: random initialization from "
+                        + "train.seed.");
         key(
                 "model.tokenizer",
                 TOKENIZER,
@@ -160,7 +170,7 @@ final class RecipeKeys {
                 MODEL,
                 mustBeGiven(),
                 TUNING,
-                "Hugging Face folder, hub name, checkpoint or run to start from.");
+                "Model to fine-tune: a Hugging Face folder, hub name, checkpoint or run.");
         key(
                 "model.tokenizer",
                 TOKENIZER,
@@ -181,14 +191,20 @@ final class RecipeKeys {
                 new ValueType.Shards(true),
                 builtIn(List.of()),
                 PRETRAINING,
-                "Shard folders of validation.");
-        key("data.sequence_length", COUNT, builtIn(2048L), PRETRAINING, "Tokens of a sequence; blocks are one longer.");
+                "Shard folders of the validation set.");
+        key(
+                "data.sequence_length",
+                COUNT,
+                builtIn(2048L),
+                PRETRAINING,
+                "Sequence length (context length) in tokens. Packed blocks are one token longer.");
         key(
                 "data.order",
                 choice(DataSpec.Order.values(), DataSpec.Order::key),
                 builtIn("permuted"),
                 TRAINING,
-                "Order of blocks: permuted by the seed, as in the files, or as the original's loader.");
+                "Sample order. permuted: shuffled by train.seed; sequential: file order; original: the order "
+                        + "of Steel-LLM's data loader.");
     }
 
     private static void examples() {
@@ -197,168 +213,219 @@ final class RecipeKeys {
                 new ValueType.Examples(false),
                 mustBeGiven(),
                 TUNING,
-                "Files and folders of examples, their mixture weights, and what of them is learnt.");
+                "Training files and folders, their mixture weights, and which tokens count in the loss " + "(learn).");
         key(
                 "data.validation",
                 new ValueType.Examples(true),
                 builtIn(List.of()),
                 TUNING,
-                "Files that are only measured, or {share: S} of the training examples.");
+                "Validation files, or {share: S} to hold out a fraction of the training examples.");
         key(
                 "data.format",
                 new ValueType.Choice(ExamplesSpec.FORMATS),
                 builtIn("auto"),
                 TUNING,
-                "What a row of a file is; auto: by its fields.");
+                "Format of the examples; auto: detected from each row's fields.");
         key(
                 "data.template",
                 new ValueType.Choice(ExamplesSpec.TEMPLATES),
                 builtIn("qwen"),
                 TUNING,
-                "The chat format; model: the model's own template, which is the default where it differs from qwen.");
+                "Chat template; model: the model's own template, which is the default if it differs from " + "qwen.");
         key(
                 "data.system",
                 new ValueType.TextOrNull(),
                 builtIn(null),
                 TUNING,
-                "System message of conversations that have none, in training and in use; null: that of the template.");
+                "System prompt for conversations that have none, in training and inference; null: the "
+                        + "template's default.");
         key(
                 "data.special_in_text",
                 new ValueType.Choice(ExamplesSpec.SPECIAL_IN_TEXT),
                 builtIn("text"),
                 TUNING,
-                "What a special token is that a message spells.");
-        key("data.sequence_length", COUNT, builtIn(768L), GIVEN_ROWS, "Tokens of the longest example.");
+                "How a special token written inside a message is encoded: as plain text or as that token.");
+        key(
+                "data.sequence_length",
+                COUNT,
+                builtIn(768L),
+                GIVEN_ROWS,
+                "Maximum sequence length of an example, in tokens.");
         key(
                 "data.too_long",
                 new ValueType.Choice(List.of("drop", "cut")),
                 builtIn("drop"),
                 GIVEN_ROWS,
-                "What happens to a longer example.");
+                "Whether an example longer than data.sequence_length is dropped or truncated (cut).");
         key(
                 "data.packing",
                 new ValueType.Choice(List.of("none", "apart")),
                 builtIn("none"),
                 SFT,
-                "Whether several short examples share a row, each with positions and attention of its own.");
+                "Sequence packing. apart: short examples share a sequence, each with its own positions and "
+                        + "attention mask.");
         key(
                 "data.max_bad",
                 new ValueType.Decimal(0, false, 1),
                 builtIn(0.05),
                 TUNING,
-                "Share of the rows that may be no example.");
+                "Maximum fraction of invalid rows.");
     }
 
     private static void dpo() {
-        key("dpo.beta", POSITIVE, builtIn(0.1), DPO, "How dear it is to leave the reference.");
+        key(
+                "dpo.beta",
+                POSITIVE,
+                builtIn(0.1),
+                DPO,
+                "DPO beta: strength of the penalty for deviating from the reference model.");
         key(
                 "dpo.label_smoothing",
                 new ValueType.Decimal(0, false, 0.5),
                 builtIn(0.0),
                 DPO,
-                "Chance that a pair is the wrong way round.");
+                "Label smoothing: the assumed probability that a preference label is flipped.");
         key(
                 "dpo.length_normalized",
                 new ValueType.Switch(),
                 builtIn(false),
                 DPO,
-                "Whether log-probabilities are means over tokens, not sums.");
-        key("dpo.sft_weight", NOT_NEGATIVE, builtIn(0.0), DPO, "Weight of the chosen answer's own loss.");
-        key("dpo.reference", MODEL_OR_NULL, builtIn(null), DPO, "Model to compare with; null: model.init.");
+                "Whether log-probabilities are averaged over tokens instead of summed.");
+        key(
+                "dpo.sft_weight",
+                NOT_NEGATIVE,
+                builtIn(0.0),
+                DPO,
+                "Weight of an additional SFT loss on the chosen answer.");
+        key("dpo.reference", MODEL_OR_NULL, builtIn(null), DPO, "Reference model; null: model.init.");
         key(
                 "dpo.keep_reference",
                 new ValueType.Switch(),
                 builtIn(true),
                 DPO,
-                "Whether the reference's values are computed once, before the first step.");
+                "Whether the reference log-probabilities are precomputed before the first step.");
     }
 
     private static void grpo() {
-        key("grpo.completions", new ValueType.Whole(2, 1024), builtIn(8L), GRPO, "Answers to each prompt.");
-        key("grpo.prompt_tokens", COUNT, builtIn(384L), GRPO, "Tokens of the longest prompt.");
-        key("grpo.new_tokens", COUNT, builtIn(1024L), GRPO, "Tokens of the longest answer.");
-        key("grpo.temperature", POSITIVE, builtIn(1.0), GRPO, "Temperature of the answers.");
+        key(
+                "grpo.completions",
+                new ValueType.Whole(2, 1024),
+                builtIn(8L),
+                GRPO,
+                "Completions sampled per prompt (group size).");
+        key("grpo.prompt_tokens", COUNT, builtIn(384L), GRPO, "Maximum prompt length in tokens.");
+        key("grpo.new_tokens", COUNT, builtIn(1024L), GRPO, "Maximum completion length in tokens.");
+        key("grpo.temperature", POSITIVE, builtIn(1.0), GRPO, "Sampling temperature.");
         key(
                 "grpo.top_p",
                 new ValueType.Decimal(0, true, Math.nextUp(1.0)),
                 builtIn(1.0),
                 GRPO,
-                "Share of probability that answers are drawn from.");
-        key("grpo.clip", POSITIVE, builtIn(0.2), GRPO, "How far the ratio of probabilities may move.");
-        key("grpo.kl", NOT_NEGATIVE, builtIn(0.001), GRPO, "Weight of the distance from the start.");
-        key("grpo.entropy", NOT_NEGATIVE, builtIn(0.001), GRPO, "Weight of the entropy.");
+                "Top-p (nucleus) sampling threshold.");
+        key("grpo.clip", POSITIVE, builtIn(0.2), GRPO, "Clip range (epsilon) of the probability ratio.");
+        key("grpo.kl", NOT_NEGATIVE, builtIn(0.001), GRPO, "Coefficient of the KL penalty against the initial model.");
+        key("grpo.entropy", NOT_NEGATIVE, builtIn(0.001), GRPO, "Coefficient of the entropy bonus.");
         key(
                 "grpo.scale_rewards",
                 new ValueType.Choice(List.of("group", "none")),
                 builtIn("group"),
                 GRPO,
-                "Whether advantages are divided by the deviation of their group.");
+                "Whether advantages are divided by the standard deviation of their group.");
         key(
                 "grpo.mean",
                 choice(ObjectiveSpec.Mean.values(), ObjectiveSpec.Mean::key),
                 builtIn("token"),
                 GRPO,
-                "Over what the objective is a mean.");
+                "Loss normalization: average over tokens, average over sequences, or divide by a constant.");
         key(
                 "grpo.reward.name",
                 new ValueType.Choice(ObjectiveSpec.Grpo.REWARDS),
                 builtIn("gsm8k"),
                 GRPO,
-                "Built-in rule that rewards an answer.");
+                "Built-in reward function.");
         key(
                 "grpo.reward.command",
                 new ValueType.Command(),
                 builtIn(List.of()),
                 GRPO,
-                "Program that rewards instead, with its arguments: a line of JSON in, a number out.");
+                "Custom reward function: a program and its arguments. It reads a line of JSON and prints a "
+                        + "number.");
         key(
                 "grpo.reward.sees",
                 new ValueType.Choice(List.of("answer", "all")),
                 builtIn("answer"),
                 GRPO,
-                "What the rule is given: the answer, or prompt and answer as the original does.");
+                "Input of the reward function: the answer, or all (prompt and answer, as in Steel-LLM).");
     }
 
     private static void train() {
         key("train.steps", STEPS, mustBeGiven(), PRETRAINING, "Optimizer steps.");
         key("train.steps", STEPS_OR_ZERO, builtIn(0L), TUNING, "Optimizer steps; 0: as many as train.epochs takes.");
-        key("train.epochs", NOT_NEGATIVE, builtIn(0.0), TUNING, "Passes over the examples, where steps are not given.");
-        key("train.global_batch", COUNT, mustBeGiven(), TRAINING, "Sequences of a step.");
-        key("train.micro_batch", COUNT, builtIn(8L), TRAINING, "Sequences of one forward pass.");
-        key("train.accumulate", COUNT, builtIn(1L), TRAINING, "Micro-batches summed in order inside one leaf.");
+        key("train.epochs", NOT_NEGATIVE, builtIn(0.0), TUNING, "Number of epochs, if train.steps is not given.");
+        key(
+                "train.global_batch",
+                COUNT,
+                mustBeGiven(),
+                TRAINING,
+                "Global batch size: sequences per optimizer step across all workers (prompts for grpo, pairs "
+                        + "for dpo).");
+        key(
+                "train.micro_batch",
+                COUNT,
+                builtIn(8L),
+                TRAINING,
+                "Micro-batch size (per-device batch size): sequences per forward pass.");
+        key(
+                "train.accumulate",
+                COUNT,
+                builtIn(1L),
+                TRAINING,
+                "Gradient accumulation: micro-batches per leaf. A leaf is the part of a batch that one worker"
+                        + " sums in order.");
         key(
                 "train.precision",
                 choice(TrainSpec.Precision.values(), TrainSpec.Precision::key),
                 builtIn("bf16-mixed"),
                 TRAINING,
-                "Arithmetic of forward and backward.");
+                "Numeric precision of the forward and backward passes.");
         key(
                 "train.seed",
                 new ValueType.Whole(Long.MIN_VALUE, Long.MAX_VALUE),
                 builtIn(3407L),
                 TRAINING,
-                "Seed of initial weights and sample order.");
+                "Random seed for weight initialization and sample order.");
         key(
                 "train.ignore_index",
                 new ValueType.Whole(Integer.MIN_VALUE, Integer.MAX_VALUE),
                 builtIn(151_643L),
                 PRETRAINING,
-                "Target id without loss.");
+                "Target token id that the loss ignores (padding).");
         key(
                 "train.non_finite",
                 choice(TrainSpec.NonFinite.values(), TrainSpec.NonFinite::key),
                 builtIn("stop"),
                 TRAINING,
-                "What follows a loss that is not finite on two workers.");
-        key("train.validate_every", STEPS_OR_ZERO, builtIn(20_000L), TRAINING, "Steps between validations, 0: never.");
-        key("train.validate_batches", COUNT, builtIn(100L), TRAINING, "Micro-batches of one validation.");
-        key("train.recompute_layers", COUNT_OR_ZERO, builtIn(0L), TRAINING, "Layers that recompute their activations.");
+                "What to do when two workers both compute a NaN or infinite loss: stop the run or skip the " + "step.");
+        key(
+                "train.validate_every",
+                STEPS_OR_ZERO,
+                builtIn(20_000L),
+                TRAINING,
+                "Validation interval in steps; 0: never.");
+        key("train.validate_batches", COUNT, builtIn(100L), TRAINING, "Micro-batches per validation.");
+        key(
+                "train.recompute_layers",
+                COUNT_OR_ZERO,
+                builtIn(0L),
+                TRAINING,
+                "Activation checkpointing (gradient checkpointing): number of layers that recompute their "
+                        + "activations in the backward pass.");
         key(
                 "train.device",
                 choice(TrainSpec.Device.values(), TrainSpec.Device::key),
                 builtIn("cpu"),
                 TRAINING,
-                "What computes forward and backward: the processor, or one NVIDIA device per worker.");
+                "Training device: the CPU, or one NVIDIA GPU per worker.");
     }
 
     private static void optimizer() {
@@ -368,22 +435,27 @@ final class RecipeKeys {
                 builtIn("adamw"),
                 TRAINING,
                 "The optimizer.");
-        key("train.optimizer.lr", POSITIVE, builtIn(3.0e-4), TRAINING, "Highest learning rate.");
+        key("train.optimizer.lr", POSITIVE, builtIn(3.0e-4), TRAINING, "Peak learning rate.");
         key(
                 "train.optimizer.betas",
                 new ValueType.Betas(),
                 builtIn(List.of(0.9, 0.95)),
                 TRAINING,
-                "Decay of the moments.");
-        key("train.optimizer.eps", POSITIVE, builtIn(1.0e-8), TRAINING, "Added to the root of the second moment.");
+                "AdamW betas: decay rates of the first and second moments.");
+        key(
+                "train.optimizer.eps",
+                POSITIVE,
+                builtIn(1.0e-8),
+                TRAINING,
+                "AdamW epsilon, added to the square root of the second moment.");
         key("train.optimizer.weight_decay", NOT_NEGATIVE, builtIn(0.05), TRAINING, "Decoupled weight decay.");
         key(
                 "train.optimizer.no_decay",
                 new ValueType.Texts(),
                 builtIn(List.of()),
                 TRAINING,
-                "Globs of parameter names.");
-        key("train.optimizer.grad_clip", POSITIVE, builtIn(1.0), TRAINING, "Largest norm of the gradient.");
+                "Glob patterns of the parameters that are excluded from weight decay.");
+        key("train.optimizer.grad_clip", POSITIVE, builtIn(1.0), TRAINING, "Gradient clipping: maximum global norm.");
     }
 
     private static void schedule() {
@@ -392,27 +464,33 @@ final class RecipeKeys {
                 choice(TrainSpec.Schedule.Shape.values(), TrainSpec.Schedule.Shape::key),
                 builtIn("cosine"),
                 TRAINING,
-                "Shape of the learning rate over steps.");
-        key("train.schedule.warmup_steps", STEPS_OR_ZERO, builtIn(1000L), TRAINING, "Steps of the linear rise.");
-        key("train.schedule.min_lr", NOT_NEGATIVE, builtIn(0.0), TRAINING, "Lowest learning rate of the decay.");
+                "Learning rate schedule.");
+        key("train.schedule.warmup_steps", STEPS_OR_ZERO, builtIn(1000L), TRAINING, "Number of linear warmup steps.");
+        key(
+                "train.schedule.min_lr",
+                NOT_NEGATIVE,
+                builtIn(0.0),
+                TRAINING,
+                "Minimum learning rate, reached at the end of the decay.");
         key(
                 "train.schedule.micro_steps",
                 COUNT,
                 derivedAs("leaves x accumulate"),
                 TRAINING,
-                "A of the indexing: the rate of step s (from 0) is f(s A + A - 1).");
+                "Schedule positions per optimizer step, A. Step s (from 0) uses the learning rate at position"
+                        + " s A + A - 1.");
         key(
                 "train.schedule.decay_steps",
                 STEPS,
                 derivedAs("train.steps"),
                 PRETRAINING,
-                "Steps after which the decay has reached min_lr; it does not move when a run is continued.");
+                "Step at which the learning rate reaches min_lr. It does not change when a run is continued.");
         key(
                 "train.schedule.decay_steps",
                 STEPS_OR_ZERO,
                 builtIn(0L),
                 TUNING,
-                "Steps after which the decay has reached min_lr; 0: those of the run.");
+                "Step at which the learning rate reaches min_lr; 0: the run's last step.");
     }
 
     private static void loss() {
@@ -421,21 +499,26 @@ final class RecipeKeys {
                 choice(TrainSpec.Loss.Normalize.values(), TrainSpec.Loss.Normalize::key),
                 builtIn("micro_batch"),
                 PRETRAINING,
-                "Over what the loss is a mean.");
+                "Loss normalization: the mean of the micro-batch means, or the mean over all tokens of the " + "step.");
         key(
                 "train.loss.normalize",
                 choice(TrainSpec.Loss.Normalize.values(), TrainSpec.Loss.Normalize::key),
                 builtIn("token"),
                 SFT,
-                "Over what the loss is a mean.");
-        key("train.loss.z_loss", NOT_NEGATIVE, builtIn(0.0), BY_TOKENS, "Weight of the squared log-partition.");
+                "Loss normalization: the mean of the micro-batch means, or the mean over all tokens of the " + "step.");
+        key(
+                "train.loss.z_loss",
+                NOT_NEGATIVE,
+                builtIn(0.0),
+                BY_TOKENS,
+                "Coefficient of the z-loss (the squared log-partition function).");
         key(
                 "train.loss.label_smoothing",
                 new ValueType.Decimal(0, false, 1),
                 builtIn(0.0),
                 BY_TOKENS,
-                "Probability spread over all tokens.");
-        key("train.loss.logit_scale", POSITIVE, builtIn(1.0), BY_TOKENS, "Factor on logits.");
+                "Label smoothing: probability mass spread over the whole vocabulary.");
+        key("train.loss.logit_scale", POSITIVE, builtIn(1.0), BY_TOKENS, "Factor by which the logits are multiplied.");
     }
 
     private static void prepare() {
@@ -445,78 +528,103 @@ final class RecipeKeys {
                 ValueType.operators(),
                 builtIn(PrepareSpec.STEEL_TEXT),
                 CLEANING,
-                "Operators: built-in by name, or a recipe file.");
+                "Cleaning operators: the name of a built-in recipe, or a recipe file.");
         key(
                 "prepare.out",
                 PATH_OR_NULL,
                 builtIn(null),
                 CLEANING,
-                "Folder for the documents; null: steel prepare is told it by --out.");
+                "Output folder; null: give it to steel prepare with --out.");
         key(
                 "prepare.document",
                 new ValueType.Choice(PrepareSpec.DOCUMENTS),
                 builtIn(PrepareSpec.BY_COMMAND),
                 CLEANING,
-                "What a document is in a text file; auto: a paragraph in jobs, the file in steel prepare.");
+                "How text files are split into documents; auto: by paragraph in jobs, by file in steel " + "prepare.");
         key(
                 "prepare.encoding",
                 new ValueType.Choice(PrepareSpec.ENCODINGS),
                 builtIn(PrepareSpec.BY_COMMAND),
                 CLEANING,
-                "Encoding of all text files; auto: decided for each by its content.");
+                "Encoding of all text files; auto: detected for each file.");
         key("prepare.trace", new ValueType.Switch(), builtIn(false), CLEANING, "Whether trace.jsonl is written.");
         key(
                 "prepare.trace_sample",
                 new ValueType.Whole(0, 1_000_000),
                 builtIn(0L),
                 CLEANING,
-                "Documents that trace.jsonl has, chosen as if by lot; 0: as prepare.trace says, all or none.");
+                "Number of documents sampled for trace.jsonl; 0: all or none, according to prepare.trace.");
     }
 
     private static void eval() {
-        key("eval.model", MODEL, mustBeGiven(), SCORING, "A model's folder, a hub name, a checkpoint or a run.");
+        key("eval.model", MODEL, mustBeGiven(), SCORING, "Model to evaluate: a folder, hub name, checkpoint or run.");
         key(
                 "eval.tokenizer",
                 TOKENIZER,
                 builtIn(null),
                 SCORING,
-                "Folder or hub name of the tokenizer; null: with the model.");
+                "Folder or hub name of the tokenizer; null: the model's own.");
         key(
                 "eval.tasks",
                 new ValueType.Texts(),
                 mustBeGiven(),
                 SCORING,
-                "What to evaluate: " + String.join(", ", EvaluationSpec.TASKS) + ".");
-        key("eval.data", PATH, mustBeGiven(), SCORING, "Folder of the tasks' data.");
-        key("eval.limit", STEPS_OR_ZERO, builtIn(0L), SCORING, "Samples of each task or subject, 0: all.");
-        key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), SCORING, "Worked examples in a prompt.");
-        key("eval.chat", new ValueType.Switch(), builtIn(false), SCORING, "Whether cmmlu is asked in a chat, too.");
-        key("eval.reasoned", new ValueType.Switch(), builtIn(false), SCORING, "Whether ceval asks for reasons first.");
-        key("eval.partial", new ValueType.Switch(), builtIn(false), SCORING, "Whether subjects may be missing.");
-        key("eval.letters", new ValueType.Switch(), builtIn(false), SCORING, "Whether ceval is asked by letters.");
+                "Benchmarks to run: " + String.join(", ", EvaluationSpec.TASKS) + ".");
+        key("eval.data", PATH, mustBeGiven(), SCORING, "Folder with the benchmark data.");
+        key("eval.limit", STEPS_OR_ZERO, builtIn(0L), SCORING, "Maximum samples per task or subject; 0: all.");
+        key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), SCORING, "Number of few-shot examples in a prompt.");
+        key(
+                "eval.chat",
+                new ValueType.Switch(),
+                builtIn(false),
+                SCORING,
+                "Whether cmmlu is scored by generated chat answers instead of the letters' probabilities.");
+        key(
+                "eval.reasoned",
+                new ValueType.Switch(),
+                builtIn(false),
+                SCORING,
+                "Whether ceval uses chain-of-thought prompts.");
+        key(
+                "eval.partial",
+                new ValueType.Switch(),
+                builtIn(false),
+                SCORING,
+                "Whether a benchmark is scored even if subjects are missing.");
+        key(
+                "eval.letters",
+                new ValueType.Switch(),
+                builtIn(false),
+                SCORING,
+                "Whether ceval is scored by the letters' probabilities instead of generated chat answers.");
         key(
                 "eval.style",
                 new ValueType.Choice(EvaluationSpec.STYLES),
                 builtIn("original"),
                 SCORING,
-                "Whose questions.");
-        key("eval.split", new ValueType.Choice(EvaluationSpec.SPLITS), builtIn("usual"), SCORING, "Part of the exams.");
+                "Prompt style: Steel-LLM's (original) or lm-evaluation-harness's (lm-eval).");
+        key(
+                "eval.split",
+                new ValueType.Choice(EvaluationSpec.SPLITS),
+                builtIn("usual"),
+                SCORING,
+                "Dataset split; usual: val for ceval, test for the others.");
         key(
                 "eval.checkpoints",
                 new ValueType.Choice(EvaluationSpec.CHECKPOINTS),
                 builtIn("newest"),
                 SCORING,
-                "Of a run: newest, or all as they appear, until the run has ended.");
+                "Which checkpoints of a run to evaluate: the newest, or all as they appear until the run " + "ends.");
     }
 
     private static void verify() {
-        key("verify.run", PATH, mustBeGiven(), VERIFYING, "Folder of the run whose steps are computed again.");
+        key("verify.run", PATH, mustBeGiven(), VERIFYING, "Folder of the run whose steps are recomputed.");
         key(
                 "verify.checkpoints",
                 PATH_OR_NULL,
                 builtIn(null),
                 VERIFYING,
-                "Folder of its checkpoints; null: the one that the run uses.");
+                "The run's checkpoint folder; null: the folder that the run uses.");
         key("verify.from", STEPS, builtIn(1L), VERIFYING, "First step to compare with the run's ledger.");
         key("verify.to", STEPS_OR_ZERO, builtIn(0L), VERIFYING, "Last step; 0: the newest in the ledger.");
     }

@@ -220,15 +220,16 @@ public final class RecipeReader {
         if (RunKind.PREPARE.key().equals(kind.text())) {
             throw refusedStage(
                     kind,
-                    "a cleaning makes documents, which must be packed into shards before anything trains on them",
+                    "a preprocessing job produces documents, which must be packed into shards before anything "
+                            + "trains on them",
                     "Clean and pack first, then submit the rest");
         }
         if (RunKind.PIPELINE.key().equals(kind.text())) {
-            throw refusedStage(kind, "a stage has no stages of its own", "Name them here instead");
+            throw refusedStage(kind, "pipelines cannot be nested", "Name them here instead");
         }
         if (RunKind.VERIFY.key().equals(kind.text())) {
             throw refusedStage(
-                    kind, "a verification makes no model for the next stage", "Verify the stages' jobs afterwards");
+                    kind, "a verification produces no model for the next stage", "Verify the stages' jobs afterwards");
         }
     }
 
@@ -307,7 +308,7 @@ public final class RecipeReader {
             }
             return Files.readString(file);
         } catch (CharacterCodingException e) {
-            throw unreadable(file, "it is no UTF-8 text", "Save it as UTF-8");
+            throw unreadable(file, "it is not UTF-8 text", "Save it as UTF-8");
         } catch (IOException e) {
             throw unreadable(file, "reading failed: " + e, "Check the file's permissions");
         }
@@ -339,8 +340,8 @@ public final class RecipeReader {
         if (to != 0 && from > to) {
             values.contradiction(
                     "verify.from",
-                    "the value " + from + " is behind verify.to " + to,
-                    "Choose the first step and the last, or 0 as the last for the ledger's newest");
+                    "the value " + from + " is after verify.to " + to,
+                    "Set verify.to to the last step, or to 0 for the newest step in the ledger");
         }
         values.refuseIfWrong();
         return new RunSpec(
@@ -357,7 +358,7 @@ public final class RecipeReader {
                 || !EvaluationSpec.TASKS.containsAll(tasks)) {
             values.contradiction(
                     "eval.tasks",
-                    "the value " + tasks + " does not name tasks, each once",
+                    "the value " + tasks + " is not a list of distinct, known tasks",
                     "There are " + String.join(", ", EvaluationSpec.TASKS));
         }
         boolean chat = (boolean) values.get("eval.chat");
@@ -366,7 +367,7 @@ public final class RecipeReader {
         if ((letters && (chat || reasoned)) || ("lm-eval".equals(values.text("eval.style")) && (chat || reasoned))) {
             values.contradiction(
                     "eval.letters",
-                    "exams are asked by letters, and in a chat, too",
+                    "scoring by letter probabilities and scoring by chat answers are both selected",
                     "Leave out eval.chat and eval.reasoned, or eval.letters and the style lm-eval");
         }
         values.refuseIfWrong();
@@ -394,7 +395,7 @@ public final class RecipeReader {
         if (batch % leaf != 0) {
             values.contradiction(
                     "train.global_batch",
-                    "the value " + batch + " is no multiple of train.micro_batch x train.accumulate = " + leaf,
+                    "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leaf,
                     "Choose " + Math.max(leaf, batch / leaf * leaf) + " or " + (batch / leaf + 1) * leaf);
             values.refuseIfWrong();
         }
@@ -414,7 +415,8 @@ public final class RecipeReader {
             values.contradiction(
                     "cluster.workers.min",
                     "the value " + cluster.minWorkers() + " is more than the " + batch / leaf
-                            + " leaves of a step (train.global_batch / (micro_batch x accumulate)), and a worker needs one",
+                            + " leaves of a step (train.global_batch / (micro_batch x accumulate)), and each worker needs "
+                            + "at least one",
                     "Lower cluster.workers.min, or train.micro_batch or train.accumulate");
         }
         if (kind.tunes()) {
@@ -456,7 +458,7 @@ public final class RecipeReader {
             values.missing(
                     key,
                     "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
-                    "Paths count from the recipe's folder");
+                    "Paths are relative to the recipe's folder");
         } else {
             try {
                 // the weights of a hub model may not be there yet

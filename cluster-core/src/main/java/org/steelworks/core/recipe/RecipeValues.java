@@ -139,7 +139,7 @@ final class RecipeValues {
         open.add(path);
         YamlValue value = given.get(path);
         if (value != null && value.place().kind() != Origin.Kind.FILE) {
-            contradiction(path, "a later stage begins with the model of the stage before", "Leave it out");
+            contradiction(path, "a later stage starts from the previous stage's model", "Leave it out");
         }
     }
 
@@ -179,7 +179,7 @@ final class RecipeValues {
                         Code.MISSING_KEY,
                         new Place(Origin.Kind.FILE, file, 1),
                         key.path(),
-                        "the recipe does not say it",
+                        "this required key is missing",
                         "Add " + key.path() + ": " + key.type().allowed() + ". " + key.description());
             } else if (!key.fallback().derived()) {
                 values.put(key.path(), key.fallback().value());

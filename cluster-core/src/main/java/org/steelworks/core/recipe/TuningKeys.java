@@ -15,8 +15,7 @@ final class TuningKeys {
 
     static void check(RecipeValues values) {
         if (values.whole("train.steps") > 0 && values.decimal("train.epochs") > 0) {
-            values.contradiction(
-                    "train.epochs", "train.steps is given, too", "Say one of them: steps, or passes over the examples");
+            values.contradiction("train.epochs", "train.steps is given, too", "Set either train.steps or train.epochs");
         }
     }
 
@@ -27,8 +26,7 @@ final class TuningKeys {
             values.contradiction(
                     "kind",
                     "the model's " + spec.feedForward().kind().key()
-                            + " mixes all tokens of a call, so answers are not written by"
-                            + " the model that is trained",
+                            + " mixes all tokens of a call, so generation would not match the model that is trained",
                     "Use sft or dpo, or a model with another FFN_type");
         }
         if (mixes && "apart".equals(values.text("data.packing"))) {
@@ -43,10 +41,10 @@ final class TuningKeys {
                 && values.text("dpo.reference") != null) {
             values.contradiction(
                     "dpo.keep_reference",
-                    "dpo.reference names another model, and workers on other machines are given the model that the run"
-                            + " begins with, but not that one",
-                    "Use keep_reference: true, which asks that model once, before the first step; or leave out"
-                            + " dpo.reference");
+                    "dpo.reference names another model, but workers on other machines receive only the run's "
+                            + "initial model",
+                    "Use keep_reference: true, which precomputes the reference log-probabilities; or leave out "
+                            + "dpo.reference");
         }
         long length = sequenceLength(kind, values);
         if (length > spec.maxPositions()) {

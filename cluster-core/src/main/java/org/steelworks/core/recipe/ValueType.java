@@ -109,7 +109,7 @@ sealed interface ValueType {
                     return number;
                 }
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.described() + ", no whole number");
+                throw new WrongValue(value.place(), "is " + value.described() + ", not a whole number");
             }
             throw new WrongValue(value.place(), "is " + text);
         }
@@ -144,7 +144,7 @@ sealed interface ValueType {
             try {
                 number = new BigDecimal(text.replace("_", "")).doubleValue();
             } catch (NumberFormatException e) {
-                throw new WrongValue(value.place(), "is " + value.described() + ", no number");
+                throw new WrongValue(value.place(), "is " + value.described() + ", not a number");
             }
             boolean lowEnough = number < below && !Double.isInfinite(number);
             if (lowEnough && (minOpen ? number > min : number >= min)) {
@@ -204,7 +204,7 @@ sealed interface ValueType {
 
         static String resolve(String text, Place place, Path folder) throws WrongValue {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
-                throw new WrongValue(place, "is no path");
+                throw new WrongValue(place, "is not a path");
             }
             return folder.resolve(text).toAbsolutePath().normalize().toString();
         }
@@ -271,7 +271,7 @@ sealed interface ValueType {
             }
             for (YamlValue stage : stages) {
                 if (!(stage instanceof YamlValue.Fields || (stage instanceof Scalar path && path.text() != null))) {
-                    throw new WrongValue(stage.place(), "has " + stage.described() + " in the place of a recipe");
+                    throw new WrongValue(stage.place(), "has " + stage.described() + " instead of a recipe");
                 }
             }
             return stages;
@@ -279,7 +279,7 @@ sealed interface ValueType {
 
         @Override
         public String allowed() {
-            return "a list of 1 to " + MOST + " recipes, each a file or written where it stands";
+            return "a list of 1 to " + MOST + " recipes, each a file or written inline";
         }
 
         @Override
@@ -342,7 +342,7 @@ sealed interface ValueType {
 
         @Override
         public String allowed() {
-            return "a text or null";
+            return "a string or null";
         }
 
         @Override
@@ -374,7 +374,7 @@ sealed interface ValueType {
 
         @Override
         public String allowed() {
-            return "a list of texts";
+            return "a list of strings";
         }
 
         @Override
@@ -414,7 +414,7 @@ sealed interface ValueType {
 
         @Override
         public String allowed() {
-            return "a list of texts: a program and its arguments";
+            return "a list of strings: a program and its arguments";
         }
 
         @Override

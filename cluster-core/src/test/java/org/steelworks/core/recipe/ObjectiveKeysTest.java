@@ -48,7 +48,7 @@ class ObjectiveKeysTest {
         assertThat(dpo("dpo.reference=other").dpo().reference())
                 .isEqualTo(folder.resolve("other").toString());
         assertThatThrownBy(() -> dpo("dpo.reference=other", "dpo.keep_reference=false"))
-                .hasMessageContaining("workers on other machines are given the model that the run begins with")
+                .hasMessageContaining("workers on other machines receive only the run's initial model")
                 .hasMessageContaining("Use keep_reference: true");
     }
 
@@ -64,7 +64,7 @@ class ObjectiveKeysTest {
                 "kind: %s\nmodel: {init: start}\ndata: {train: [{path: rows.jsonl}]%s}\ntrain: {global_batch: 8}\n";
 
         assertThatThrownBy(() -> reader.read(recipe.formatted("grpo", ""), "r", folder, Overrides.none()))
-                .hasMessageContaining("answers are not written by the model that is trained");
+                .hasMessageContaining("generation would not match the model that is trained");
         assertThatThrownBy(
                         () -> reader.read(recipe.formatted("sft", ", packing: apart"), "r", folder, Overrides.none()))
                 .hasMessageContaining("an example would see its neighbours");

@@ -19,7 +19,7 @@ public sealed interface Likeness {
         public Near {
             if (distance < 0 || blocks <= distance || blocks > Long.SIZE) {
                 throw new IllegalArgumentException("num_blocks " + blocks + " and hamming_distance " + distance
-                        + " do not fit: blocks are more than the distance and at most 64");
+                        + " do not fit: num_blocks must be above hamming_distance and at most 64");
             }
             if (sets(blocks, distance) > MOST_SETS) {
                 throw new IllegalArgumentException("num_blocks " + blocks + " and hamming_distance " + distance

@@ -24,7 +24,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
         models = List.copyOf(models);
         for (int i = 1; i < operators.size(); i++) {
             if (operators.get(i - 1) instanceof Deduplicator before && !(operators.get(i) instanceof Deduplicator)) {
-                throw new IllegalArgumentException(before.name() + " stands before "
+                throw new IllegalArgumentException(before.name() + " comes before "
                         + operators.get(i).name() + "; put deduplicators at the end of the recipe");
             }
         }

@@ -13,7 +13,7 @@ public record StatisticRange(String statistic, String minName, double min, Strin
     public StatisticRange {
         if (!(min <= max)) {
             throw new IllegalArgumentException(minName + " " + number(min) + " is above " + maxName + " " + number(max)
-                    + ", so nothing could pass: lower the one or raise the other");
+                    + ", so nothing could pass: lower the minimum or raise the maximum");
         }
     }
 

@@ -77,7 +77,7 @@ public final class FeedAgent implements AutoCloseable {
         CompletableFuture<Void> done = new CompletableFuture<>();
         if (!inbox.offer(new FeedInbox.Stop(run, done))) {
             done.completeExceptionally(new IllegalStateException(
-                    "the feed agent takes no commands, too many wait: run " + run + " goes on"));
+                    "the feed agent's command queue is full: run " + run + " is still being fed"));
         }
         return done;
     }

@@ -89,7 +89,8 @@ final class FeedDuty implements Agent, ChunkSink {
             List<FeedRun> served = new ArrayList<>(runs.values());
             runs.clear();
             served.forEach(run -> enter(run.order(), run.failed(), null));
-            LOG.warn("the feed had lost its media driver, as when its process stands still, and goes on");
+            LOG.warn("the feed lost its media driver, for example because its process was paused, and has "
+                    + "reconnected");
             return 1;
         }
     }

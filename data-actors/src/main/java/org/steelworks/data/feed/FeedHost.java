@@ -115,11 +115,11 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         } else if (present.asker.equals(feed.replyTo()) && !present.ending) {
             present.supervisor.tell(new ShardSupervisor.Open(feed.request(), feed.replyTo()));
         } else if (feed.fence() < present.fence && (!present.orphan || present.next != null)) {
-            refuse(feed, "a newer coordinator has the run fed");
+            refuse(feed, "the run is being fed for a newer coordinator");
         } else {
             present.fence = feed.fence();
             present.next = feed;
-            present.end("another coordinator has the run fed");
+            present.end("the run is being fed for another coordinator");
         }
         return this;
     }
@@ -131,7 +131,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
     private void begin(Feed feed) {
         RunId run = feed.request().run();
         if (held.values().stream().filter(one -> !one.orphan).count() >= MOST_RUNS) {
-            refuse(feed, "it feeds " + MOST_RUNS + " runs already, as many as it may");
+            refuse(feed, "it feeds " + MOST_RUNS + " runs already, which is its limit");
             return;
         }
         ActorRef<ShardSupervisor.Command> supervisor =
@@ -147,7 +147,7 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
         getContext().unwatch(ended.asker);
         if (!ended.ending) {
             ended.asker.tell(new ShardSupervisor.FeedFailed(
-                    over.run(), "its supervisor ended without being told to, see the log of " + node));
+                    over.run(), "its supervisor ended unexpectedly, see the log of " + node));
         }
         if (ended.next != null) {
             begin(ended.next);

@@ -16,7 +16,7 @@ public record FeedLimits(int buffers, long bufferBytes, int stepsPerMember, int 
 
     public FeedLimits {
         if (buffers < 1 || bufferBytes < 1 || stepsPerMember < 1 || commands < 1 || leavesPerTurn < 1) {
-            throw new IllegalArgumentException("limits of the feed are at least 1, got " + buffers + ", " + bufferBytes
+            throw new IllegalArgumentException("feed limits must be at least 1, got " + buffers + ", " + bufferBytes
                     + ", " + stepsPerMember + ", " + commands + " and " + leavesPerTurn);
         }
     }

@@ -132,9 +132,9 @@ final class FeedRun {
         } catch (InternalError e) {
             // What the JVM makes of a mapped page that cannot be read.
             throw new IOException(
-                    "a shard of run " + order.run() + " was cut off while step " + ask.step() + ", leaf " + ask.leaf()
+                    "a shard of run " + order.run() + " was truncated while step " + ask.step() + ", leaf " + ask.leaf()
                             + " was read, or its disk failed (" + e.getMessage()
-                            + "); put the original back and resume",
+                            + "); restore the original file and resume",
                     e);
         }
     }

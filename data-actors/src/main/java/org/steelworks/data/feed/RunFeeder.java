@@ -410,7 +410,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 String said =
                         first.opened().listing().difference(seat.stands.opened().listing());
                 if (!said.isEmpty()) {
-                    return "nodes have different shards under the paths of data.train, so none of them is trained: of "
+                    return "nodes have different shards under the paths of data.train, so neither set is used for "
+                            + "training: of "
                             + first.node() + " and " + seat.stands.node() + ", " + said
                             + "; copy the right ones to both";
                 }

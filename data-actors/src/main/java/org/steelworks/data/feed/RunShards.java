@@ -176,9 +176,9 @@ public final class RunShards implements AutoCloseable {
             }
         }
         if (!faults.isEmpty()) {
-            throw new InvalidShard(
-                    String.join("; ", ListingRule.shortened(faults)) + ". Put the originals back: " + request.record()
-                            + " lists what the run trains, and the paths of what was added, which may be corrected there");
+            throw new InvalidShard(String.join("; ", ListingRule.shortened(faults)) + ". Restore the original files: "
+                    + request.record()
+                    + " lists the run's shards and the paths of added data, which you can correct there");
         }
     }
 
@@ -188,7 +188,7 @@ public final class RunShards implements AutoCloseable {
         for (ShardSet set : files.sets()) {
             for (ShardSet.Member member : set.members()) {
                 if (!contents.contains(member.entry().sha256())) {
-                    notes.add(member.name() + " is not one of the run's shards and is not trained");
+                    notes.add(member.name() + " is not one of the run's shards and is not used for training");
                 }
             }
         }

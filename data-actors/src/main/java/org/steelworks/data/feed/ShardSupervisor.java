@@ -365,14 +365,14 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         }
         FeedOrder order = shards.order(serve.generation(), serve.members(), serve.endpoints(), source);
         if (!agent.serve(order, reason -> self.tell(new FeedStopped(reason)))) {
-            self.tell(new FeedStopped("the feed of this node takes no commands, too many wait; look at its disk"));
+            self.tell(new FeedStopped("the feed of this node has a full command queue; check its disk"));
         }
     }
 
     private Behavior<Command> onFeedStopped(FeedStopped stopped) {
         if (state == State.OPEN && failure == null) {
             failure = stopped.reason();
-            getContext().getLog().warn("run {} is fed no longer: {}", run(), failure);
+            getContext().getLog().warn("run {} is no longer fed: {}", run(), failure);
             tellFailure();
         }
         return this;

@@ -28,8 +28,8 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
         for (DataChange change : changes) {
             requireSets(change, first.size());
             if (change.place() != null && (last == null || change.place().step() < last.step())) {
-                throw new IllegalArgumentException("what changes after step "
-                        + change.place().step() + " stands behind a change that comes in later");
+                throw new IllegalArgumentException("the change after step "
+                        + change.place().step() + " is listed after a change that takes effect later");
             }
             last = change.place();
         }

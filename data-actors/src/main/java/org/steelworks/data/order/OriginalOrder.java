@@ -26,8 +26,8 @@ final class OriginalOrder implements SampleOrder {
         }
         if (set.blocks() > Integer.MAX_VALUE - 8) {
             throw new IllegalArgumentException(
-                    "the original order keeps a pass in memory and takes at most 2^31 - 9 blocks," + " not "
-                            + set.blocks() + ": use order: permuted");
+                    "the original order keeps an epoch in memory and takes at most 2^31 - 9 blocks, not " + set.blocks()
+                            + ": use order: permuted");
         }
         this.seed = seed;
         this.segments = set.segments();

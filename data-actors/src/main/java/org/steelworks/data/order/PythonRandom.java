@@ -15,7 +15,7 @@ public final class PythonRandom {
     /** @param seed 0 or more */
     public PythonRandom(long seed) {
         if (seed < 0) {
-            throw new IllegalArgumentException("a seed is not negative, got " + seed);
+            throw new IllegalArgumentException("a seed must not be negative, got " + seed);
         }
         int high = (int) (seed >>> 32);
         twister = high == 0 ? MersenneTwister.ofArray((int) seed) : MersenneTwister.ofArray((int) seed, high);

@@ -51,9 +51,9 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
      */
     static SampleOrder original(long seed, DataLedger ledger) {
         if (!ledger.changes().isEmpty()) {
-            throw new IllegalArgumentException("the weights of the sets were changed behind sample "
-                    + ledger.changes().get(0).firstSample() + ", which the original's order does not know: use order:"
-                    + " permuted");
+            throw new IllegalArgumentException("the weights of the sets were changed after sample "
+                    + ledger.changes().get(0).firstSample()
+                    + ", which Steel-LLM's order does not support: use order: permuted");
         }
         LongFunction<Mixture.Draw> draws =
                 ledger.sets().size() == 1 ? ledger.mixture()::at : new OriginalDraws(seed, ledger)::at;

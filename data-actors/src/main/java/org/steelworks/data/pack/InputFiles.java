@@ -75,7 +75,7 @@ record InputFiles(List<Input> files, List<String> notes) {
             for (Path file : (Iterable<Path>) all.filter(Files::isRegularFile).sorted()::iterator) {
                 String name = file.getFileName().toString();
                 if (NOT_DOCUMENTS.contains(name)) {
-                    String note = file + " was passed over: cleaning writes it beside its documents";
+                    String note = file + " was skipped: steel prepare writes it next to its documents";
                     if (!notes.contains(note)) {
                         notes.add(note);
                     }

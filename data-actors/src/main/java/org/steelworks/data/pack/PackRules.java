@@ -31,7 +31,7 @@ public sealed interface PackRules {
         public Original {
             if (processes < 1 || groupRows < 1) {
                 throw new IllegalArgumentException(
-                        "processes and rows of a group are at least 1, got " + processes + " and " + groupRows);
+                        "processes and rows per group must be at least 1, got " + processes + " and " + groupRows);
             }
         }
 

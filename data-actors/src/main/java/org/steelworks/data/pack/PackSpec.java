@@ -43,7 +43,7 @@ public record PackSpec(
                     "--blocks-per-shard " + blocksPerShard + ": a shard has at least one block");
         }
         if (parallelism < 1) {
-            throw new IllegalArgumentException("at least one thread encodes, got " + parallelism);
+            throw new IllegalArgumentException("at least one encoding thread is needed, got " + parallelism);
         }
     }
 

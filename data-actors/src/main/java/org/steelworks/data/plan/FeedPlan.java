@@ -14,7 +14,7 @@ public record FeedPlan(int globalBatch, int microBatch, int accumulate) {
     public FeedPlan {
         if (globalBatch < 1 || microBatch < 1 || accumulate < 1) {
             throw new IllegalArgumentException(
-                    "train.global_batch, train.micro_batch and train.accumulate are at least 1," + " got " + globalBatch
+                    "train.global_batch, train.micro_batch and train.accumulate must be at least 1, got " + globalBatch
                             + ", " + microBatch + " and " + accumulate);
         }
         if (globalBatch % Math.multiplyExact(microBatch, accumulate) != 0) {

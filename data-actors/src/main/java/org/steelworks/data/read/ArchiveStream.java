@@ -179,7 +179,8 @@ final class ArchiveStream extends BlockStream {
 
     private static DamagedInput noEntry() {
         return new DamagedInput(
-                "this is no tar archive, or a damaged one: an entry's header is none; the rest was not read");
+                "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not "
+                        + "read");
     }
 
     private String text(int at, int bytes) {

@@ -35,7 +35,7 @@ final class ArraySource implements RecordSource {
         JsonValueBytes element = new JsonValueBytes(longest);
         try {
             if (!begun && !begins()) {
-                return broken(element, "the file is no JSON array; name the format that it has");
+                return broken(element, "the file is not a JSON array; name the format that it has");
             }
             return closed ? behindArray(element) : read(element);
         } catch (DamagedInput e) {
@@ -115,11 +115,7 @@ final class ArraySource implements RecordSource {
         ended = true;
         elements++;
         return new RawLine(
-                elements,
-                elements - 1,
-                RawLine.excerpt(element.bytes()),
-                problem + "; nothing behind this place was read",
-                true);
+                elements, elements - 1, RawLine.excerpt(element.bytes()), problem + "; the rest was not read", true);
     }
 
     private int skipBlanks() throws IOException {

@@ -162,7 +162,7 @@ final class ColumnPages implements PageReader {
         }
         if (length > longest || unpacked > longest) {
             throw new DamagedInput("a page has " + Math.max(length, unpacked) + " bytes, more than " + longest
-                    + "; write the table anew with smaller pages");
+                    + "; rewrite the table with smaller pages");
         }
         byte[] bytes = TableFooter.bytes(file, position, length);
         position += length;

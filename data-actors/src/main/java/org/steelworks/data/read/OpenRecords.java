@@ -145,7 +145,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
             }
             parser.skipChildren();
             JsonToken behind = parser.nextToken();
-            return behind == null ? Optional.empty() : Optional.of("the file goes on behind its JSON value");
+            return behind == null ? Optional.empty() : Optional.of("the file has more data after its JSON value");
         } catch (DamagedInput e) {
             return Optional.of(e.getMessage());
         } catch (CharConversionException e) {

@@ -29,8 +29,8 @@ final class PageCodec {
                 case ZSTD -> sized(page, length, Zstd.decompressByteArray(page, 0, length, packed, 0, packed.length));
                 case GZIP -> gzip(packed, page);
                 default ->
-                    throw new DamagedInput("pages packed by " + codec
-                            + " cannot be read; write the table anew with snappy, zstd, gzip or unpacked");
+                    throw new DamagedInput("pages compressed with " + codec
+                            + " cannot be read; rewrite the table with snappy, zstd, gzip or no compression");
             };
         } catch (DamagedInput e) {
             throw e;

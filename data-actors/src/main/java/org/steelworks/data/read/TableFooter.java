@@ -54,7 +54,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
     static TableFooter read(FileChannel file) throws IOException {
         long length = file.size();
         if (length < Container.TABLE_MARK.length + TAIL) {
-            throw new DamagedInput("the file is no Parquet file: it has " + length + " bytes");
+            throw new DamagedInput("the file is not a Parquet file: it has " + length + " bytes");
         }
         ByteBuffer tail = ByteBuffer.wrap(bytes(file, length - TAIL, TAIL)).order(ByteOrder.LITTLE_ENDIAN);
         int footer = tail.getInt();
@@ -64,7 +64,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
             throw new DamagedInput("the Parquet file is encrypted; decrypt it first");
         }
         if (!Arrays.equals(mark, Container.TABLE_MARK)) {
-            throw new DamagedInput("the Parquet file does not end as one: it was cut off, or is something else");
+            throw new DamagedInput("the Parquet file has no end marker: it is truncated, or is not Parquet");
         }
         if (footer <= 0 || footer > LONGEST || footer > length - TAIL - Container.TABLE_MARK.length) {
             throw new DamagedInput(

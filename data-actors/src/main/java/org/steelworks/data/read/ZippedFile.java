@@ -46,7 +46,8 @@ final class ZippedFile extends BlockStream {
             }
             if (!zip.canReadEntryData(entry)) {
                 throw new DamagedInput("the archive's " + entryName
-                        + " has a password or a packing that is not known; pack it anew without");
+                        + " is password-protected or uses an unknown compression method; create the archive again "
+                        + "without it");
             }
             return entryName;
         }

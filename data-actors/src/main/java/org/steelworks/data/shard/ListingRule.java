@@ -38,7 +38,7 @@ public final class ListingRule {
         return bytes <= MOST_BYTES
                 ? ""
                 : "the run would have " + shards + " shards, whose list takes " + bytes
-                        + " bytes, and nodes can tell one" + " another " + MOST_BYTES
+                        + " bytes, and the limit for a message between nodes is " + MOST_BYTES
                         + ": pack the text into fewer shards, with a larger --blocks-per-shard";
     }
 

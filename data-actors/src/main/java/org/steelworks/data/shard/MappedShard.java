@@ -166,7 +166,7 @@ public final class MappedShard implements AutoCloseable {
         }
         if (!now.equals(stamp)) {
             throw new InvalidShard(file + ": was changed while it was in use (" + stamp + " before, " + now
-                    + " now); put the original back and resume: a run's data must not change");
+                    + " now); restore the original file and resume: a run's data must not change");
         }
     }
 

@@ -56,8 +56,8 @@ public final class ShardInspect {
     public static int blockLengthBeside(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (!Files.isRegularFile(folder.resolve(ShardIndex.FILE))) {
-            throw new InvalidShard(file + ": there is no " + ShardIndex.FILE + " beside it that tells the block length;"
-                    + " give it with --block (2049 for sequences of 2048)");
+            throw new InvalidShard(file + ": there is no " + ShardIndex.FILE
+                    + " next to it to give the block length; give it with --block (2049 for sequences of 2048)");
         }
         return ShardIndex.read(folder).blockLength();
     }

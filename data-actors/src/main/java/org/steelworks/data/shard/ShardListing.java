@@ -38,12 +38,12 @@ public record ShardListing(
             Map<String, String> others = names(other.sets.get(set));
             mine.forEach((content, name) -> {
                 if (!others.containsKey(content)) {
-                    said.add(name + " with sha256 " + content + " is here alone");
+                    said.add(name + " with sha256 " + content + " exists only here");
                 }
             });
             others.forEach((content, name) -> {
                 if (!mine.containsKey(content)) {
-                    said.add(name + " with sha256 " + content + " is there alone");
+                    said.add(name + " with sha256 " + content + " exists only there");
                 }
             });
         }

@@ -67,7 +67,7 @@ final class ShardSetReader {
         if (index.blockLength() != expectation.blockLength()) {
             throw new InvalidShard(folder.resolve(ShardIndex.FILE) + ": these shards are packed in blocks of "
                     + index.blockLength() + " tokens, the recipe needs " + expectation.blockLength()
-                    + " (data.sequence_length and one more); set data.sequence_length to " + (index.blockLength() - 1)
+                    + " (data.sequence_length + 1); set data.sequence_length to " + (index.blockLength() - 1)
                     + " or pack again with --block " + expectation.blockLength());
         }
         for (ShardIndex.Shard shard : index.shards()) {
@@ -88,7 +88,7 @@ final class ShardSetReader {
         String name = name(mapped.file());
         if (samples == 0) {
             mapped.close();
-            notes.add(name + " holds nothing but padding and was passed over");
+            notes.add(name + " holds nothing but padding and was skipped");
         } else {
             members.add(new ShardSet.Member(name, new ShardEntry(sha256, samples), mapped));
         }

@@ -81,7 +81,7 @@ public final class TokenizerTraining {
             throw new IOException(spec.in() + ": no text to learn from"
                     + (texts.rejected() == 0
                             ? ""
-                            : "; the first of what was not read: "
+                            : "; the first rejected input: "
                                     + texts.firstRejects().get(0)));
         }
         int learned = spec.size() - NewTokenizer.specialTokens();

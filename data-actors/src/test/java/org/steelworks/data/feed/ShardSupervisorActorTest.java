@@ -228,7 +228,7 @@ class ShardSupervisorActorTest {
                 .singleElement()
                 .asString()
                 .contains("new.bin")
-                .contains("is not trained");
+                .contains("is not used for training");
 
         Files.delete(folder.resolve("data/a.bin"));
         ActorRef<ShardSupervisor.Command> third = spawn();
@@ -236,7 +236,7 @@ class ShardSupervisorActorTest {
         assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE)
                         .reason())
                 .contains("data/a.bin is missing")
-                .contains("Put the originals back");
+                .contains("Restore the original files");
         third.tell(new ShardSupervisor.Stop("it failed"));
         probe.expectTerminated(third, PATIENCE);
     }

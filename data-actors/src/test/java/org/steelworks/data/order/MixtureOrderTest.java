@@ -252,7 +252,7 @@ class MixtureOrderTest {
     void shouldRefuseOtherWeightsInTheOrderOfTheOriginal() {
         assertThatThrownBy(() -> SampleOrder.original(SEED, mixed(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("changed behind sample 7");
+                .hasMessageContaining("changed after sample 7");
     }
 
     @Test

@@ -161,8 +161,8 @@ class PackRunTest {
         int end = TinyTokenizer.EOS;
         assertThat(ids("out", 6)).containsExactly('a', end, 'b', end, 'c', end);
         assertThat(report.notes())
-                .anyMatch(note -> note.contains("quarantine.jsonl was passed over"))
-                .anyMatch(note -> note.contains("events.jsonl was passed over"));
+                .anyMatch(note -> note.contains("quarantine.jsonl was skipped"))
+                .anyMatch(note -> note.contains("events.jsonl was skipped"));
         PackProgress last = seen.get(seen.size() - 1);
         assertThat(last.bytesRead()).isEqualTo(last.bytesTotal()).isPositive();
     }

@@ -70,8 +70,9 @@ class ArchiveStreamTest {
                 .containsExactly("the archive holds no file that ends in .jsonl");
         assertThat(problems(
                         read(packed("{\"content\":\"no archive\"}\n".repeat(100).getBytes(UTF_8)))))
-                .containsExactly("this is no tar archive, or a damaged one: an entry's header is none; the rest was"
-                        + " not read");
+                .containsExactly(
+                        "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not "
+                                + "read");
     }
 
     @Test

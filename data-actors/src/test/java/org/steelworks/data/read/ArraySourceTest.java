@@ -51,7 +51,7 @@ class ArraySourceTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "{\"a\":1} | 0 | the file is no JSON array",
+                "{\"a\":1} | 0 | the file is not a JSON array",
                 "[1,2 | 1 | the file ends in the middle of an array",
                 "[1,{\"a\":\"endless | 1 | the file ends in the middle of an array",
                 "[1,2] [3] | 2 | something follows the end of the array",
@@ -61,7 +61,7 @@ class ArraySourceTest {
         List<RawLine> read = read(json);
 
         assertThat(read).hasSize(sound + 1);
-        assertThat(read.get(sound).problem()).startsWith(problem).endsWith("nothing behind this place was read");
+        assertThat(read.get(sound).problem()).startsWith(problem).endsWith("the rest was not read");
         assertThat(read.get(sound).last()).isTrue();
     }
 

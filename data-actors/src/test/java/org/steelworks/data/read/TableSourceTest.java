@@ -151,7 +151,7 @@ class TableSourceTest {
 
         List<RawLine> read = all(cut, Container.TABLE, ReadingRules.CORRECTED, "text");
         assertThat(read).singleElement().satisfies(record -> {
-            assertThat(record.problem()).contains("does not end as one");
+            assertThat(record.problem()).contains("has no end marker");
             assertThat(record.number()).isZero();
             assertThat(record.last()).isTrue();
         });
@@ -194,7 +194,7 @@ class TableSourceTest {
         assertThat(problems(all(resource("text-lz4.parquet"), Container.TABLE, ReadingRules.CORRECTED, "text")))
                 .first()
                 .asString()
-                .startsWith("pages packed by LZ4_RAW cannot be read; write the table anew");
+                .startsWith("pages compressed with LZ4_RAW cannot be read; rewrite the table");
     }
 
     @Test

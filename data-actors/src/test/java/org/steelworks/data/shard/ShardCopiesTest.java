@@ -38,9 +38,9 @@ class ShardCopiesTest {
         ShardListing both = listing(a, b);
 
         assertThat(both.difference(listing(b, a))).isEmpty();
-        assertThat(both.difference(listing(a))).contains("s/b.bin", "bb".repeat(32), "here alone");
+        assertThat(both.difference(listing(a))).contains("s/b.bin", "bb".repeat(32), "exists only here");
         assertThat(both.difference(listing(a, changed)))
-                .contains("bb".repeat(32) + " is here alone", "cc".repeat(32) + " is there alone");
+                .contains("bb".repeat(32) + " exists only here", "cc".repeat(32) + " exists only there");
     }
 
     private static ShardListing listing(ListedShard... shards) {

@@ -158,10 +158,10 @@ class DataCommandsTest {
         Path empty = write("empty.jsonl", "");
         CliRun nothing = CliRun.of("prepare", "--in", empty, "--recipe", "steel-text", "--out", out);
         assertThat(nothing.exitCode()).isEqualTo(1);
-        assertThat(nothing.err()).contains("empty.jsonl was passed over: it is empty");
+        assertThat(nothing.err()).contains("empty.jsonl was skipped: it is empty");
         CliRun convert = CliRun.of("convert", "--format", "jsonl", "--in", empty, "--out", out);
         assertThat(convert.exitCode()).isEqualTo(1);
-        assertThat(convert.err()).contains("empty.jsonl was passed over: it is empty");
+        assertThat(convert.err()).contains("empty.jsonl was skipped: it is empty");
         CliRun unknown = CliRun.of("prepare", "--in", in, "--recipe", "steel-txt", "--out", out);
         assertThat(unknown.exitCode()).isEqualTo(4);
         assertThat(unknown.err()).contains("steel-txt").contains("steel-text");
@@ -210,8 +210,8 @@ class DataCommandsTest {
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err())
                 .contains("gbk.txt was read as GB18030")
-                .contains("all.zip was passed over: it is an archive; unpack it")
-                .contains("more was passed over: it is a link to a folder");
+                .contains("all.zip was skipped: it is an archive; extract it")
+                .contains("more was skipped: it is a link to a folder");
     }
 
     @Test
@@ -223,7 +223,7 @@ class DataCommandsTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(folder.resolve("o/documents.jsonl")).content().contains("The ferry leaves");
-        assertThat(run.out() + run.err()).doesNotContain("passed over");
+        assertThat(run.out() + run.err()).doesNotContain("skipped");
     }
 
     @Test

@@ -208,8 +208,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                     end.attempt(),
                     number,
                     book.place(end.attempt()),
-                    "what it wrote is not in " + work.folder().folder() + " here; data nodes need one path for results"
-                            + " that leads to the same files everywhere");
+                    "its output is not in " + work.folder().folder()
+                            + " here; the output path must lead to the same files on all data nodes");
         }
         book.done(end.attempt());
         forget(end.attempt());
@@ -218,7 +218,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         } catch (IOException e) {
             return fail(
                     "the unit ledger in " + work.folder().folder() + " cannot be written (" + e
-                            + "); make room or repair the disk, then start again: what is done is kept",
+                            + "); free disk space or repair the disk, then start again: finished work is kept",
                     e);
         }
         progress.done(unit, end.tally());
@@ -253,7 +253,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             return fail(
                     "unit " + number + ", bytes " + unit.start() + " to " + unit.end() + " of "
                             + unit.file().path() + ", failed " + failures + " times: " + reason
-                            + "; remove the cause, then start again: what is done is kept",
+                            + "; remove the cause, then start again: finished work is kept",
                     null);
         }
         getContext()
@@ -313,7 +313,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         try {
             return SharedFiles.difference(unit.file());
         } catch (IOException e) {
-            return Optional.of("the input file " + unit.file().path() + " cannot be looked at: " + e);
+            return Optional.of("the input file " + unit.file().path() + " cannot be accessed: " + e);
         }
     }
 
@@ -382,7 +382,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                         throw new PrepareFailure(
                                 "the result cannot be published in "
                                         + work.plan().spec().out() + " (" + e
-                                        + "); make room or repair the disk, then start again: what is done is kept",
+                                        + "); free disk space or repair the disk, then start again: finished work is kept",
                                 e);
                     }
                 },
@@ -404,7 +404,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> onStop(Stop message) {
-        return fail("cleaning was stopped; start it again to go on with what is not done", null);
+        return fail("cleaning was stopped; start it again to resume", null);
     }
 
     private Behavior<Command> fail(String message, Throwable cause) {
@@ -439,7 +439,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .accept(
                         null,
                         new PrepareFailure(
-                                "cleaning ended with its actor system; start it again to go on with what is not done"));
+                                "cleaning ended because its actor system shut down; start it again to resume"));
         return this;
     }
 }

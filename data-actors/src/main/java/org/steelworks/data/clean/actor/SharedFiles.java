@@ -14,9 +14,9 @@ final class SharedFiles {
     /** Why a unit cannot be done here, a sentence; empty where nothing is in its way. */
     static Optional<String> obstacle(UnitOrder order) throws IOException {
         if (!order.unitFolder().isOwnedBy(order.owner())) {
-            return Optional.of(
-                    "the folder " + order.folder() + " is not that of the cleaning there; data nodes need one"
-                            + " path for inputs and results that leads to the same files everywhere");
+            return Optional.of("the folder " + order.folder()
+                    + " is not this job's folder on that node; input and output paths must lead to the same files "
+                    + "on all data nodes");
         }
         return difference(order.file());
     }
@@ -29,12 +29,12 @@ final class SharedFiles {
         long bytes = Files.size(file.path());
         if (bytes != file.bytes()) {
             return Optional.of("the input file " + file.path() + " has " + bytes + " bytes there, " + file.bytes()
-                    + " when the cleaning was planned");
+                    + " when the job was planned");
         }
         long modifiedMs = Files.getLastModifiedTime(file.path()).toMillis();
         return modifiedMs == file.modifiedMs()
                 ? Optional.empty()
-                : Optional.of("the input file " + file.path() + " was changed since the cleaning was planned");
+                : Optional.of("the input file " + file.path() + " was changed since the job was planned");
     }
 
     /** Whether what another node has done of a unit is to be seen here. */

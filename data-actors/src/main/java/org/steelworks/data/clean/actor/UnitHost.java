@@ -107,7 +107,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
             context.watch(context.spawnAnonymous(host, props));
             return Behaviors.receive(Void.class)
                     .onSignal(Terminated.class, ended -> {
-                        context.getLog().error("the unit host of this node failed, another one follows");
+                        context.getLog().error("the unit host of this node failed and is replaced");
                         context.watch(context.spawnAnonymous(host, props));
                         return Behaviors.same();
                     })
@@ -152,7 +152,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         if (working.size() >= Math.max(FEWEST, threads)) {
             order.replyTo()
                     .tell(new UnitReport.Returned(
-                            attempt, UnitReport.Why.BUSY, "it has " + working.size() + " units in work"));
+                            attempt, UnitReport.Why.BUSY, "it has " + working.size() + " units in progress"));
             return this;
         }
         held.put(attempt, new Held(order));
@@ -180,7 +180,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
                             null,
                             "model files of the recipe "
                                     + order.rules().recipe().file()
-                                    + " are others there; data nodes need the same models under one path");
+                                    + " differ on that node; all data nodes need the same models at the same path");
         } catch (IOException e) {
             throw new CompletionException(e);
         }
@@ -237,7 +237,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private Behavior<Command> onAskerGone(AskerGone gone) {
         Held attempt = held.remove(gone.attempt());
         if (attempt != null && attempt.flow != null && attempt.end == null) {
-            getContext().getLog().info("attempt {} is given up: its coordinator is gone", gone.attempt());
+            getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", gone.attempt());
             attempt.flow.abort();
         }
         return this;

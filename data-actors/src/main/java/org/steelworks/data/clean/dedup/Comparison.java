@@ -18,8 +18,8 @@ public final class Comparison {
         try {
             ignored = Pattern.compile(ignorePattern);
         } catch (PatternSyntaxException e) {
-            throw new IllegalArgumentException("ignore_pattern \"" + ignorePattern + "\" is no regular expression: "
-                    + e.getDescription() + " at index " + e.getIndex());
+            throw new IllegalArgumentException("ignore_pattern \"" + ignorePattern
+                    + "\" is not a valid regular expression: " + e.getDescription() + " at index " + e.getIndex());
         }
     }
 

@@ -73,7 +73,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     } catch (FormatScan.NotRead e) {
                         passedOver.add(path, e.getMessage());
                     } catch (AccessDeniedException e) {
-                        passedOver.add(path, "it may not be read; look at its permissions");
+                        passedOver.add(path, "permission to read it is denied; check its permissions");
                     }
                 }
             } catch (NoSuchFileException e) {

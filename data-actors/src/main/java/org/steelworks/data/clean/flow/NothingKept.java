@@ -20,8 +20,8 @@ public final class NothingKept {
                     total.skipped().values().stream().mapToLong(Long::longValue).sum();
             return Optional.of(String.format(
                     Locale.ROOT,
-                    "nothing was kept: no document could be read (%,d records in quarantine.jsonl with their causes, %,d"
-                            + " left out by the format's rule)",
+                    "nothing was kept: no document could be read (%,d records in quarantine.jsonl with their "
+                            + "causes, %,d skipped by the input format)",
                     total.quarantined(),
                     left));
         }

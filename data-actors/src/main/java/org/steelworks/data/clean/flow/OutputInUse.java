@@ -7,6 +7,8 @@ public final class OutputInUse extends PrepareFailure {
     private static final long serialVersionUID = 1L;
 
     public OutputInUse(Path out, Exception cause) {
-        super("another cleaning writes to " + out + "; wait for its end, or give another output folder", cause);
+        super(
+                "another preprocessing job writes to " + out + "; wait for it to finish, or give another output folder",
+                cause);
     }
 }

@@ -39,7 +39,7 @@ public record PrepareSpec(
             throw new IllegalArgumentException("nothing to clean: name at least one input set");
         }
         if (sets.stream().map(InputSet::name).distinct().count() < sets.size()) {
-            throw new IllegalArgumentException("two input sets have one name; each becomes a file of that name");
+            throw new IllegalArgumentException("two input sets have the same name; each becomes a file of that name");
         }
         if (parallelism < 1 || unitBytes < 1 || longestLine < 1) {
             throw new IllegalArgumentException("parallelism " + parallelism + ", unit bytes " + unitBytes

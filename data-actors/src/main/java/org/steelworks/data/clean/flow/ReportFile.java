@@ -77,7 +77,7 @@ public final class ReportFile {
             return detail.isObject() ? Optional.of(JSON.treeToValue(detail, PrepareReport.class)) : Optional.empty();
         } catch (JsonProcessingException e) {
             throw new IOException(
-                    file + " is not a report of a cleaning (" + e.getOriginalMessage()
+                    file + " is not a preprocessing report (" + e.getOriginalMessage()
                             + "); remove it, or choose another output folder",
                     e);
         }

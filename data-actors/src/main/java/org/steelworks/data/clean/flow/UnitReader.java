@@ -36,7 +36,7 @@ final class UnitReader implements Closeable {
         long modifiedMs = Files.getLastModifiedTime(file.path()).toMillis();
         if (Files.size(file.path()) != file.bytes() || modifiedMs != file.modifiedMs()) {
             throw new IOException(file.path() + " has changed since cleaning began, from " + file.bytes() + " to "
-                    + Files.size(file.path()) + " bytes; leave inputs alone while they are cleaned, then start again");
+                    + Files.size(file.path()) + " bytes; do not modify inputs during the job, and start it again");
         }
         Reading reading = new Reading(unit.start(), unit.end(), spec.longestLine(), spec.rules())
                 .in(file.encoding())

@@ -17,18 +17,20 @@ final class LanguageIdModels {
         return new OperatorEntry(
                 LanguageIdScoreFilter.NAME,
                 List.of(
-                        OperatorParameter.texts("lang", "", "Languages kept, by the model's names; empty for all."),
-                        OperatorParameter.number("min_score", 0.8, "Smallest score of the language kept."),
+                        OperatorParameter.texts(
+                                "lang", "", "Languages to keep, as the model labels them; empty for all."),
+                        OperatorParameter.number("min_score", 0.8, "Minimum language score."),
                         OperatorParameter.text(
                                 "fasttext_model",
                                 "",
-                                "fastText model, .bin or .ftz, path from the recipe's folder; else lid.176.bin or"
-                                        + " lid.176.ftz in models beside the recipe or in Data-Juicer's cache.")),
+                                "fastText model, .bin or .ftz, relative to the recipe's folder; else lid.176.bin or "
+                                        + "lid.176.ftz in models beside the recipe or in Data-Juicer's cache.")),
                 LanguageIdModels::filter);
     }
 
     private static LanguageIdScoreFilter filter(Arguments arguments) {
-        Path file = arguments.model("a fastText model of languages", "fasttext_model", "lid.176.bin", "lid.176.ftz");
+        Path file = arguments.model(
+                "a fastText language identification model", "fasttext_model", "lid.176.bin", "lid.176.ftz");
         LabelModel model = ModelFiles.labels(file);
         List<String> wanted = arguments.names("lang");
         for (String language : wanted) {
@@ -44,7 +46,7 @@ final class LanguageIdModels {
 
     private static void checkKnown(String language, List<String> known, Path file) {
         if (!known.contains(language)) {
-            throw new IllegalArgumentException("lang \"" + language + "\" is no label of " + file
+            throw new IllegalArgumentException("lang \"" + language + "\" is not a label of " + file
                     + ", so nothing would be kept by it; nearest is \"" + NearestName.atAnyDistance(language, known)
                     + "\", it has " + known.size() + ": "
                     + String.join(", ", known.subList(0, Math.min(NAMED, known.size())))

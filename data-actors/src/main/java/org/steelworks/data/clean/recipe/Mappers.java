@@ -27,8 +27,7 @@ final class Mappers {
     private Mappers() {}
 
     static List<OperatorEntry> entries() {
-        OperatorParameter replacement =
-                OperatorParameter.text("repl", "", "What is put in the place of a match, literally.");
+        OperatorParameter replacement = OperatorParameter.text("repl", "", "Literal replacement for each match.");
         return List.of(
                 new OperatorEntry(
                         ChineseConvertMapper.NAME,
@@ -39,38 +38,40 @@ final class Mappers {
                         CleanEmailMapper.NAME, List.of(replacement), a -> new CleanEmailMapper(replacement(a))),
                 new OperatorEntry(
                         CleanHtmlMapper.NAME,
-                        List.of(careful("Whether a < that begins no tag of HTML stays, and blocks begin a line.")),
+                        List.of(
+                                careful(
+                                        "Whether a < that does not start an HTML tag is kept, and block elements start a new line.")),
                         a -> new CleanHtmlMapper(a.truth(CAREFUL))),
                 new OperatorEntry(
                         CleanLinksMapper.NAME,
                         List.of(
                                 replacement,
                                 careful(
-                                        "Whether only web addresses are links, not key:value or the Chinese text behind.")),
+                                        "Whether only web addresses are links, not key:value or the Chinese text that follows.")),
                         a -> new CleanLinksMapper(replacement(a), a.truth(CAREFUL))),
                 new OperatorEntry(
                         FixUnicodeMapper.NAME,
                         List.of(
                                 OperatorParameter.text(
                                         "normalization", "NFC", "Unicode normalization form: NFC, NFD, NFKC or NFKD."),
-                                careful("Whether wide punctuation and curly quotes stay.")),
+                                careful("Whether full-width punctuation and curly quotes are kept.")),
                         Mappers::fixUnicode),
                 new OperatorEntry(
                         PunctuationNormalizationMapper.NAME, List.of(), a -> new PunctuationNormalizationMapper()),
                 new OperatorEntry(
                         WhitespaceNormalizationMapper.NAME,
-                        List.of(careful("Whether characters without width stay, which join emoji and letters.")),
+                        List.of(careful("Whether zero-width characters, which join emoji and letters, are kept.")),
                         a -> new WhitespaceNormalizationMapper(a.truth(CAREFUL))),
                 new OperatorEntry(
                         CleanIpMapper.NAME,
-                        List.of(replacement, careful("Whether numbers of sections and versions stay.")),
+                        List.of(replacement, careful("Whether section and version numbers are kept.")),
                         a -> new CleanIpMapper(replacement(a), a.truth(CAREFUL))),
                 new OperatorEntry(CleanCopyrightMapper.NAME, List.of(), a -> new CleanCopyrightMapper()),
                 new OperatorEntry(ExpandMacroMapper.NAME, List.of(), a -> new ExpandMacroMapper()),
                 new OperatorEntry(
                         RemoveRepeatSentencesMapper.NAME,
                         List.of(
-                                OperatorParameter.truth("lowercase", false, "Whether case does not count."),
+                                OperatorParameter.truth("lowercase", false, "Whether case is ignored."),
                                 OperatorParameter.truth(
                                         "ignore_special_character",
                                         true,
@@ -78,8 +79,9 @@ final class Mappers {
                                 OperatorParameter.whole(
                                         "min_repeat_sentence_length",
                                         2,
-                                        "Shorter sentences always stay; characters that count."),
-                                careful("Whether 2.5 is one number, and sentences that differ in a mark both stay.")),
+                                        "Sentences with fewer counted characters are always kept."),
+                                careful(
+                                        "Whether 2.5 is one number, and sentences that differ in punctuation are both kept.")),
                         a -> new RemoveRepeatSentencesMapper(
                                 a.truth("lowercase"),
                                 a.truth("ignore_special_character"),
@@ -91,7 +93,7 @@ final class Mappers {
                                 OperatorParameter.texts(
                                         "chars_to_remove",
                                         "\u25C6\u25CF\u25A0\u25BA\u25BC\u25B2\u25B4\u2206\u25BB\u25B7\u2756\u2661\u25A1",
-                                        "What is deleted."),
+                                        "Characters to remove."),
                                 OperatorParameter.truth(
                                         "keep_pipe",
                                         false,
@@ -120,7 +122,7 @@ final class Mappers {
             }
         }
         throw new IllegalArgumentException(
-                "normalization \"" + form + "\" is no form of Unicode; write NFC, NFD, NFKC or NFKD");
+                "normalization \"" + form + "\" is not a Unicode normalization form; write NFC, NFD, NFKC or NFKD");
     }
 
     private static String replacement(Arguments arguments) {

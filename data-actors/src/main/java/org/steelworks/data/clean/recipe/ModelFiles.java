@@ -23,7 +23,8 @@ final class ModelFiles {
     static String language(Arguments arguments) {
         String lang = arguments.text("lang");
         if (!LANGUAGE.matcher(lang).matches()) {
-            throw new IllegalArgumentException("lang \"" + lang + "\" is no language; write one such as zh or en");
+            throw new IllegalArgumentException(
+                    "lang \"" + lang + "\" is not a language code; write one such as zh or en");
         }
         return lang;
     }
@@ -32,7 +33,7 @@ final class ModelFiles {
         try {
             // It is read as a whole; published ones have about a megabyte.
             if (Files.size(file) > LONGEST_PIECES) {
-                throw new IllegalArgumentException(file + ": no SentencePiece model: it has " + Files.size(file)
+                throw new IllegalArgumentException(file + ": not a SentencePiece model: it has " + Files.size(file)
                         + " bytes, and at most " + LONGEST_PIECES + " are supported");
             }
             return SentencePieces.of(Files.readAllBytes(file));

@@ -59,14 +59,14 @@ final class ModelFolders {
                 return place;
             }
         }
-        StringBuilder message = new StringBuilder("needs ").append(what).append(", and there is no file");
+        StringBuilder message = new StringBuilder("needs ").append(what).append(", and there is no file ");
         for (int i = 0; i < places.size(); i++) {
-            message.append(i == 0 ? " " : i + 1 == places.size() ? " or " : ", ")
+            message.append(i == 0 ? "" : i + 1 == places.size() ? " or " : ", ")
                     .append(places.get(i));
         }
         throw new IllegalArgumentException(message.append("; put it there, or name it with ")
                 .append(parameter)
-                .append(" (path from the recipe's folder)")
+                .append(" (relative to the recipe's folder)")
                 .toString());
     }
 }

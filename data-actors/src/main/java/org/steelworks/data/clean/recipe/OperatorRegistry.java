@@ -43,17 +43,16 @@ public final class OperatorRegistry {
                         CharacterRepetitionFilter.NAME,
                         List.of(
                                 OperatorParameter.whole("rep_len", 10, "Length of an n-gram in characters, from 1."),
-                                OperatorParameter.number("min_ratio", 0.0, "Smallest ratio kept."),
-                                OperatorParameter.number("max_ratio", 0.5, "Largest ratio kept.")),
+                                OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
+                                OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
                         OperatorRegistry::characterRepetition),
                 PerplexityModels.entry(),
                 LanguageIdModels.entry(),
                 new OperatorEntry(
                         TextLengthFilter.NAME,
                         List.of(
-                                OperatorParameter.whole("min_len", 10, "Smallest number of characters kept."),
-                                OperatorParameter.whole(
-                                        "max_len", Long.MAX_VALUE, "Largest number of characters kept.")),
+                                OperatorParameter.whole("min_len", 10, "Minimum number of characters."),
+                                OperatorParameter.whole("max_len", Long.MAX_VALUE, "Maximum number of characters.")),
                         a -> new TextLengthFilter(a.whole("min_len"), a.whole("max_len"))),
                 new OperatorEntry(
                         AlphanumericFilter.NAME,
@@ -62,8 +61,8 @@ public final class OperatorRegistry {
                                         "tokenization",
                                         false,
                                         "Whether letters are counted per token of the Pythia tokenizer, else letters and numbers per character."),
-                                OperatorParameter.number("min_ratio", 0.25, "Smallest ratio kept."),
-                                OperatorParameter.number("max_ratio", Long.MAX_VALUE, "Largest ratio kept.")),
+                                OperatorParameter.number("min_ratio", 0.25, "Minimum ratio."),
+                                OperatorParameter.number("max_ratio", Long.MAX_VALUE, "Maximum ratio.")),
                         OperatorRegistry::alphanumeric),
                 new OperatorEntry(
                         AverageLineLengthFilter.NAME,
@@ -76,38 +75,38 @@ public final class OperatorRegistry {
                 new OperatorEntry(
                         SpecialCharactersFilter.NAME,
                         List.of(
-                                OperatorParameter.number("min_ratio", 0.0, "Smallest ratio kept."),
-                                OperatorParameter.number("max_ratio", 0.25, "Largest ratio kept.")),
+                                OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
+                                OperatorParameter.number("max_ratio", 0.25, "Maximum ratio.")),
                         a -> new SpecialCharactersFilter(a.number("min_ratio"), a.number("max_ratio"))));
     }
 
     private static List<OperatorEntry> deduplicators() {
         OperatorParameter tokens = OperatorParameter.text(
-                "tokenization", "space", "What a token is: space, punctuation (between marks) or character.");
-        OperatorParameter lowercase = OperatorParameter.truth("lowercase", true, "Whether case does not count.");
+                "tokenization", "space", "Tokenization: space, punctuation (between marks) or character.");
+        OperatorParameter lowercase = OperatorParameter.truth("lowercase", true, "Whether case is ignored.");
         OperatorParameter ignored = OperatorParameter.textOrNothing(
-                "ignore_pattern", "Regular expression of what does not count; null for nothing.");
+                "ignore_pattern", "Regular expression for text to ignore; null for none.");
         return List.of(
                 new OperatorEntry(
                         ExactDeduplicator.NAME,
                         List.of(
-                                OperatorParameter.truth("lowercase", false, "Whether case does not count."),
+                                OperatorParameter.truth("lowercase", false, "Whether case is ignored."),
                                 OperatorParameter.truth(
                                         "ignore_non_character",
                                         false,
-                                        "Whether blanks, digits and ASCII punctuation do not count.")),
+                                        "Whether whitespace, digits and ASCII punctuation are ignored.")),
                         a -> new ExactDeduplicator(a.truth("lowercase"), a.truth("ignore_non_character"))),
                 new OperatorEntry(
                         SimHashDeduplicator.NAME,
                         List.of(
                                 tokens,
-                                OperatorParameter.whole("window_size", 6, "Tokens of a shingle, from 1."),
+                                OperatorParameter.whole("window_size", 6, "Tokens per shingle, at least 1."),
                                 lowercase,
                                 ignored,
                                 OperatorParameter.whole(
                                         "num_blocks", 6, "Blocks of the hash in the search, above hamming_distance."),
                                 OperatorParameter.whole(
-                                        "hamming_distance", 4, "Most bits in which near duplicates differ."),
+                                        "hamming_distance", 4, "Maximum Hamming distance between near duplicates."),
                                 OperatorParameter.truth(
                                         "last_shingle",
                                         false,
@@ -124,28 +123,32 @@ public final class OperatorRegistry {
                                 OperatorParameter.text(
                                         "tokenization",
                                         "space",
-                                        "What a token is: as before, or sentencepiece for the pieces of tokenizer_model."),
-                                OperatorParameter.whole("window_size", 5, "Tokens of a shingle, from 1."),
+                                        "Tokenization: space, punctuation, character, or sentencepiece for the pieces of "
+                                                + "tokenizer_model."),
+                                OperatorParameter.whole("window_size", 5, "Tokens per shingle, at least 1."),
                                 lowercase,
                                 ignored,
-                                OperatorParameter.whole("num_permutations", 256, "Hash values of a document, from 1."),
+                                OperatorParameter.whole(
+                                        "num_permutations", 256, "MinHash values per document, at least 1."),
                                 OperatorParameter.number(
-                                        "jaccard_threshold", 0.7, "Similarity that the bands are chosen for, 0 to 1."),
+                                        "jaccard_threshold",
+                                        0.7,
+                                        "Jaccard similarity that the LSH bands are chosen for, 0 to 1."),
                                 OperatorParameter.wholeOrNothing(
-                                        "num_bands", "Bands; null: chosen for jaccard_threshold."),
+                                        "num_bands", "Number of LSH bands; null: chosen for jaccard_threshold."),
                                 OperatorParameter.wholeOrNothing(
-                                        "num_rows_per_band", "Hash values of a band; null as before."),
+                                        "num_rows_per_band",
+                                        "Hash values per band; null: chosen for jaccard_threshold."),
                                 OperatorParameter.textOrNothing(
                                         "tokenizer_model",
-                                        "SentencePiece model for tokenization sentencepiece, path from the recipe's"
-                                                + " folder.")),
+                                        "SentencePiece model for tokenization sentencepiece, relative to the recipe's folder.")),
                         OperatorRegistry::minHash));
     }
 
     private static List<OperatorParameter> lengths() {
         return List.of(
-                OperatorParameter.whole("min_len", 10, "Smallest number of characters kept."),
-                OperatorParameter.whole("max_len", Long.MAX_VALUE, "Largest number of characters kept."));
+                OperatorParameter.whole("min_len", 10, "Minimum number of characters."),
+                OperatorParameter.whole("max_len", Long.MAX_VALUE, "Maximum number of characters."));
     }
 
     private static Operator alphanumeric(Arguments arguments) {
@@ -173,8 +176,8 @@ public final class OperatorRegistry {
         boolean wanted = arguments.text("tokenization").equals(MinHashDeduplicator.PIECES);
         if (wanted && arguments.textOrNothing("tokenizer_model").isEmpty()) {
             throw new IllegalArgumentException(
-                    "tokenization sentencepiece needs a SentencePiece model; name its file with"
-                            + " tokenizer_model (path from the recipe's folder)");
+                    "tokenization sentencepiece needs a SentencePiece model; name its file with tokenizer_model "
+                            + "(relative to the recipe's folder)");
         }
         return arguments.textOrNothing("tokenizer_model").isEmpty()
                 ? null

@@ -15,8 +15,8 @@ final class PerplexityModels {
                 PerplexityFilter.NAME,
                 List.of(
                         OperatorParameter.text("lang", "en", "Language, by which the model files are named."),
-                        OperatorParameter.number("min_ppl", 0.0, "Smallest perplexity kept."),
-                        OperatorParameter.number("max_ppl", 1500.0, "Largest perplexity kept."),
+                        OperatorParameter.number("min_ppl", 0.0, "Minimum perplexity."),
+                        OperatorParameter.number("max_ppl", 1500.0, "Maximum perplexity."),
                         WordModels.PIECES,
                         OperatorParameter.text(
                                 "kenlm_model",

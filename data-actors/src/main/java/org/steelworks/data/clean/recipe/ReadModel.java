@@ -64,7 +64,7 @@ final class ReadModel implements ModelFile {
         try {
             bytes = digest(path, digest);
             if (!Stamp.of(path).isThatOf(before)) {
-                throw new IOException("it was changed while it was read; start again when it stays as it is");
+                throw new IOException("it was changed while it was read; start again when it no longer changes");
             }
         } catch (IOException e) {
             throw new IOException("model file " + path + " cannot be read: " + reason(e), e);
@@ -130,12 +130,11 @@ final class ReadModel implements ModelFile {
         } catch (IOException e) {
             return Optional.of(changed(reason(e)));
         }
-        return now.digest().equals(digest) ? Optional.empty() : Optional.of(changed("its content is another"));
+        return now.digest().equals(digest) ? Optional.empty() : Optional.of(changed("its content differs"));
     }
 
     private String changed(String how) {
-        return "the model file " + path + " was changed during the cleaning (" + how
-                + "); put it back as it was and start"
-                + " again to go on with what is done, or start again with the other: then all is done again with that";
+        return "the model file " + path + " was changed during the job (" + how
+                + "); restore it and start again to resume, or start again with the new file to redo all the " + "work";
     }
 }

@@ -8,9 +8,9 @@ public enum ValueKind {
     WHOLE_OR_NOTHING("a whole number or null"),
     NUMBER("a number"),
     BOOLEAN("true or false"),
-    TEXT("a text"),
-    TEXT_OR_NOTHING("a text or null"),
-    TEXTS("a text or a list of texts");
+    TEXT("a string"),
+    TEXT_OR_NOTHING("a string or null"),
+    TEXTS("a string or a list of strings");
 
     private final String expected;
 

@@ -10,13 +10,15 @@ final class WordModels {
     static final OperatorParameter PIECES = OperatorParameter.text(
             "sp_model",
             "",
-            "SentencePiece model, path from the recipe's folder; else <lang>.sp.model in models beside the recipe or in"
-                    + " Data-Juicer's cache.");
+            "SentencePiece model, relative to the recipe's folder; else <lang>.sp.model in models beside "
+                    + "the recipe or in Data-Juicer's cache.");
 
     private static final OperatorParameter LANGUAGE =
             OperatorParameter.text("lang", "en", "Language, by which the model file is named.");
     private static final OperatorParameter TOKENIZATION = OperatorParameter.truth(
-            "tokenization", false, "Whether words are pieces of a SentencePiece model, else what blanks separate.");
+            "tokenization",
+            false,
+            "Whether words are pieces of a SentencePiece model, instead of whitespace-separated.");
 
     private WordModels() {}
 
@@ -28,8 +30,8 @@ final class WordModels {
                                 LANGUAGE,
                                 TOKENIZATION,
                                 PIECES,
-                                OperatorParameter.whole("min_num", 10, "Smallest number of words kept."),
-                                OperatorParameter.whole("max_num", Long.MAX_VALUE, "Largest number of words kept.")),
+                                OperatorParameter.whole("min_num", 10, "Minimum number of words."),
+                                OperatorParameter.whole("max_num", Long.MAX_VALUE, "Maximum number of words.")),
                         WordModels::wordsNum),
                 new OperatorEntry(
                         WordRepetitionFilter.NAME,
@@ -38,8 +40,8 @@ final class WordModels {
                                 TOKENIZATION,
                                 PIECES,
                                 OperatorParameter.whole("rep_len", 10, "Length of an n-gram in words, from 1."),
-                                OperatorParameter.number("min_ratio", 0.0, "Smallest ratio kept."),
-                                OperatorParameter.number("max_ratio", 0.5, "Largest ratio kept.")),
+                                OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
+                                OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
                         WordModels::wordRepetition));
     }
 
@@ -62,8 +64,8 @@ final class WordModels {
 
     private static boolean hasModel(Arguments arguments) {
         if (!arguments.truth("tokenization") && !arguments.text("sp_model").isEmpty()) {
-            throw new IllegalArgumentException("sp_model \"" + arguments.text("sp_model") + "\" has no effect on words"
-                    + " between blanks; write tokenization: true, or leave it out");
+            throw new IllegalArgumentException("sp_model \"" + arguments.text("sp_model")
+                    + "\" has no effect on whitespace-separated words; write tokenization: true, or leave it out");
         }
         return arguments.truth("tokenization");
     }

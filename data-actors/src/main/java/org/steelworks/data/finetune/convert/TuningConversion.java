@@ -182,6 +182,6 @@ public final class TuningConversion {
         skipped.forEach((reason, count) -> causes.add(String.format(Locale.ROOT, "%,d: %s", count, reason)));
         return new PrepareFailure("no record is an example of " + request.set().key()
                 + (causes.isEmpty() ? "; the files have no records" : " (" + String.join("; ", causes) + ")")
-                + "; check that --format names the set that these files are of");
+                + "; check that --format names the dataset that these files belong to");
     }
 }

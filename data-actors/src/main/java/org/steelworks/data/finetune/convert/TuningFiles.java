@@ -60,9 +60,9 @@ record TuningFiles(List<Source> sources, List<String> notes) {
         Path folder = out.toRealPath();
         for (Source source : sources) {
             if (folder.equals(source.path().toRealPath().getParent())) {
-                throw new PrepareFailure(
-                        source.path() + " is read and lies in the output folder, where a result may replace"
-                                + " it; give another folder with --out, or name the files to read with --in");
+                throw new PrepareFailure(source.path()
+                        + " is an input and lies in the output folder, where a result may replace it; give another "
+                        + "folder with --out, or name the files to read with --in");
             }
         }
     }

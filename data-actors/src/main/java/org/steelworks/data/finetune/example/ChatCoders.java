@@ -76,12 +76,12 @@ final class ChatCoders {
                 require(tokenizer, spelled.group(), text.where());
             }
         } catch (RefusedConversation e) {
-            throw new InvalidTokenizer(text.where() + ": this chat template takes no question with its answer ("
+            throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
                     + e.getMessage() + "); set data.template to qwen");
         }
         if (special.first(own.behindAnswer()).isEmpty()) {
             throw new InvalidTokenizer(text.where()
-                    + ": this chat template writes no special token behind an answer, so no model could learn to end"
+                    + ": this chat template writes no special token after an answer, so no model could learn to end"
                     + " one; set data.template to qwen");
         }
         return new TemplateCoder(tokenizer, own, special, takesTokens);

@@ -35,8 +35,9 @@ final class ExampleFiles {
                     .forEach(files::add);
         }
         if (files.isEmpty()) {
-            throw new NoSuchFileException(path + ": no file there ends in .jsonl, .json, .parquet, .csv or .tsv"
-                    + " (or is one of these, packed); name the folder that holds the examples");
+            throw new NoSuchFileException(path
+                    + ": no file there ends in .jsonl, .json, .parquet, .csv or .tsv (compressed or not); name the "
+                    + "folder that holds the examples");
         }
         return files;
     }

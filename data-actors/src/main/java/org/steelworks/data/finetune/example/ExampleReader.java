@@ -58,7 +58,7 @@ record ExampleReader(RunKind kind, Talk.Form form) {
                     WrongTurn.Cause.NO_ANSWER,
                     "the conversation",
                     "has no answer",
-                    "a message of the assistant behind one of the user");
+                    "an assistant message after a user message");
         }
         int first = 0;
         int unasked = 0;

@@ -147,7 +147,7 @@ public final class ExampleRows {
         boolean isAnyHeldOut =
                 parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
         if (request.examples().validationShare() > 0 && !isAnyHeldOut) {
-            throw new IOException("data.validation: of " + counts.used() + " examples none is held out with share "
+            throw new IOException("data.validation: of " + counts.used() + " examples, none is held out with share "
                     + request.examples().validationShare() + "; raise it, or name a file with held-out examples");
         }
     }

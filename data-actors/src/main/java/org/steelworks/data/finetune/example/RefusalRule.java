@@ -18,7 +18,7 @@ record RefusalRule(double maxBad, ExampleCounts counts, String first) {
         String causes = counts.setAside().entrySet().stream()
                 .map(cause -> cause.getValue() + " " + cause.getKey())
                 .collect(Collectors.joining(", "));
-        return counts.bad() + " of " + counts.rows() + " rows are no examples, and data.max_bad allows " + maxBad
+        return counts.bad() + " of " + counts.rows() + " rows are not valid examples, and data.max_bad allows " + maxBad
                 + " of them (" + causes + "). The first: " + first;
     }
 }

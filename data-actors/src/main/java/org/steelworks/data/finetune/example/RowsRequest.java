@@ -42,7 +42,7 @@ public record RowsRequest(
                         examples.system(),
                         own == null ? ChatTemplateText.in(tokenizer) : Optional.of(own))
                 .orElseThrow(() -> new InvalidTokenizer("tokenizer " + tokenizer
-                        + " has no chat template with it; set data.template to qwen, or put its maker's template into"
-                        + " chat_template.jinja"));
+                        + " has no chat template; set data.template to qwen, or put the model's template into "
+                        + "chat_template.jinja"));
     }
 }

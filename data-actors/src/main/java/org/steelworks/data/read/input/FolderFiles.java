@@ -62,7 +62,7 @@ public final class FolderFiles {
                     passedOver.add(
                             path,
                             ARCHIVE.matcher(path.toString()).find()
-                                    ? "it is an archive; unpack it, and its files are read"
+                                    ? "it is an archive; extract it to have its files read"
                                     : "its name does not " + names.described());
                 }
                 return FileVisitResult.CONTINUE;
@@ -73,7 +73,7 @@ public final class FolderFiles {
                 if (path.equals(start)) {
                     throw cause;
                 }
-                passedOver.add(path, "it may not be read; look at its permissions");
+                passedOver.add(path, "permission to read it is denied; check its permissions");
                 return FileVisitResult.CONTINUE;
             }
         });
@@ -83,11 +83,11 @@ public final class FolderFiles {
 
     private static String noFile(Path path, BasicFileAttributes attributes) {
         if (!attributes.isSymbolicLink()) {
-            return "it is no file";
+            return "it is not a regular file";
         }
         return Files.isDirectory(path)
                 ? "it is a link to a folder, and such links are not followed; name that folder too if it is not read yet"
-                : "it is a link that leads to no file";
+                : "it is a broken link";
     }
 
     private static boolean isNobodys(Path path) {

@@ -104,7 +104,7 @@ public record FormatScan(String source, Path path, TextField field, TextFiles te
         }
         throw new NotRead(
                 decision.candidates().isEmpty()
-                        ? "it is no text, or in an encoding that is not known; " + unknown + " if it is text"
+                        ? "it is not text, or its encoding is unknown; " + unknown + " if it is text"
                         : "its encoding is not certain; it may be "
                                 + decision.candidates().stream()
                                         .map(Encoding::key)

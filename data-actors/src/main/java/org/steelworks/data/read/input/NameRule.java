@@ -46,7 +46,7 @@ public record NameRule(List<String> parts, boolean anywhere) {
         List<String> plain = parts.stream()
                 .filter(part -> PACKED.stream().noneMatch(packing -> !packing.isEmpty() && part.endsWith(packing)))
                 .toList();
-        return "end in " + String.join(", ", plain) + " (or those packed as .gz, .zst, .bz2, .xz or .zip)";
+        return "end in " + String.join(", ", plain) + " (also compressed as .gz, .zst, .bz2, .xz or .zip)";
     }
 
     private static NameRule endings(boolean withTexts) {

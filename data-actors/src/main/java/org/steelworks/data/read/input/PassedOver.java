@@ -37,7 +37,7 @@ public final class PassedOver {
 
     private static String told(String why, List<Path> of) {
         return of.size() == 1
-                ? ShownName.of(of.get(0)) + " was passed over: " + why
-                : String.format("%,d files were passed over, such as %s: %s", of.size(), ShownName.of(of.get(0)), why);
+                ? ShownName.of(of.get(0)) + " was skipped: " + why
+                : String.format("%,d files were skipped, such as %s: %s", of.size(), ShownName.of(of.get(0)), why);
     }
 }

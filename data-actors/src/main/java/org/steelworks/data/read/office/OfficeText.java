@@ -33,7 +33,7 @@ final class OfficeText {
             throw new IOException("it is protected by a password; save it without one", e);
         } catch (TikaException | SAXException e) {
             if (WriteLimitReachedException.isWriteLimitReached(e)) {
-                throw new IOException("it has more than " + LONGEST + " characters; divide it", e);
+                throw new IOException("it has more than " + LONGEST + " characters; split it", e);
             }
             throw new IOException("it is damaged, or not what its name says", e);
         }

@@ -56,12 +56,12 @@ public record ShardHeader(TokenType type, long elements) {
         header.get(magic);
         if (!java.util.Arrays.equals(magic, MAGIC)) {
             throw new InvalidShard(
-                    name + ": does not begin with LITPKDS, so it is no packed token file; take it out of the"
-                            + " folder or pack the text again");
+                    name + ": does not begin with LITPKDS, so it is not a packed token file; take it out of the folder "
+                            + "or pack the text again");
         }
         long version = header.getLong();
         if (version != VERSION) {
-            throw new InvalidShard(name + ", byte 7: format version " + Long.toUnsignedString(version) + ", known is "
+            throw new InvalidShard(name + ", byte 7: format version " + Long.toUnsignedString(version) + ", expected "
                     + VERSION + "; pack the text again");
         }
         TokenType type = TokenType.ofCode(header.get() & 0xFF, name);
@@ -93,11 +93,11 @@ public record ShardHeader(TokenType type, long elements) {
      */
     public long blocks(int blockLength, String name) throws InvalidShard {
         if (elements % blockLength != 0) {
-            throw new InvalidShard(name + ": its " + elements + " tokens are no whole number of blocks of "
+            throw new InvalidShard(name + ": its " + elements + " tokens are not a whole number of blocks of "
                     + blockLength
                     + " tokens (data.sequence_length " + (blockLength - 1)
-                    + " and one more): it was packed with another"
-                    + " block length; set data.sequence_length to that, or pack again with --block " + blockLength);
+                    + " + 1): it was packed with another block length; set data.sequence_length to that, or pack "
+                    + "again with --block " + blockLength);
         }
         return elements / blockLength;
     }

@@ -37,8 +37,8 @@ public enum TokenType {
             }
         }
         String known = Arrays.stream(values()).map(t -> t.code + " (" + t + ")").collect(Collectors.joining(", "));
-        throw new InvalidShard(name + ", byte 15: token type code " + code + " is no integer type; known are " + known
-                + ". The file is damaged or holds no token ids: pack the text again");
+        throw new InvalidShard(name + ", byte 15: token type code " + code + " is not an integer type; known are "
+                + known + ". The file is damaged or holds no token ids: pack the text again");
     }
 
     /** The code in a shard's header. */

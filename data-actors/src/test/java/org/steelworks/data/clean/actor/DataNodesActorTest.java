@@ -255,7 +255,7 @@ class DataNodesActorTest {
 
         assertThatThrownBy(() -> CleaningEnd.of(onNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
-                .hasMessageContaining("data nodes need one path for results");
+                .hasMessageContaining("the output path must lead to the same files on all data nodes");
     }
 
     @Test
@@ -319,7 +319,7 @@ class DataNodesActorTest {
         Files.delete(input);
         assertThat(refusal(host, order, "missing")).contains(input + " is missing there");
         UnitOrder foreign = new UnitOrder("", "nobody", order.folder(), order.rules(), order.piece());
-        assertThat(refusal(host, foreign, "foreign")).contains(order.folder(), "is not that of the cleaning there");
+        assertThat(refusal(host, foreign, "foreign")).contains(order.folder(), "is not this job's folder on that node");
     }
 
     @Test

@@ -218,7 +218,7 @@ class PrepareRunActorTest {
         assertThat(report.total().quarantined()).isEqualTo(LINES / 10 + 2);
         assertThat(report.total().blank()).isEqualTo(LINES / 10);
         assertThat(report.total().skipped()).isEqualTo(Map.of("text is null", (long) LINES / 10));
-        assertThat(report.notes()).singleElement().asString().contains("notes.bin was passed over");
+        assertThat(report.notes()).singleElement().asString().contains("notes.bin was skipped");
         assertThat(report.sets().get(0).tally().operators())
                 .extracting(o -> o.name() + " " + o.in())
                 .contains("upper_case_mapper " + (LINES / 10 * 7 + 1));
@@ -495,8 +495,8 @@ class PrepareRunActorTest {
 
         assertThatThrownBy(() -> CleaningEnd.of(PrepareRun.start(spec, KIT.system(), exchanging)))
                 .isInstanceOf(PrepareFailure.class)
-                .hasMessageStartingWith("the model file " + model + " was changed during the cleaning")
-                .hasMessageContaining("put it back as it was");
+                .hasMessageStartingWith("the model file " + model + " was changed during the job")
+                .hasMessageContaining("restore it and start again");
         assertThat(temp.resolve("out/texts.jsonl")).doesNotExist();
         assertThat(temp.resolve("out/report.json")).doesNotExist();
 
@@ -635,7 +635,7 @@ class PrepareRunActorTest {
             if (!refused.get()) {
                 assertThatThrownBy(() -> run(spec("out", 1, 2000)))
                         .isInstanceOf(PrepareFailure.class)
-                        .hasMessageContaining("another cleaning writes to");
+                        .hasMessageContaining("another preprocessing job writes to");
                 refused.set(true);
             }
         }));

@@ -81,16 +81,16 @@ final class LanguageIdModelsTest {
     void shouldNotStartWithoutAModelAndSayWhatIsNeeded() throws IOException {
         assertThatThrownBy(() -> filter("{lang: en}"))
                 .isInstanceOf(OperatorRecipeException.class)
-                .hasMessageContaining("needs a fastText model of languages")
+                .hasMessageContaining("needs a fastText language identification model")
                 .hasMessageContaining(folder.resolve("models/lid.176.bin").toString())
                 .hasMessageContaining(folder.resolve("models/lid.176.ftz").toString())
                 .hasMessageContaining("name it with fasttext_model");
         copy("cases.jsonl", "no.bin");
         assertThatThrownBy(() -> filter("{fasttext_model: no.bin}"))
-                .hasMessageContaining(folder.resolve("no.bin") + ": it is no fastText model");
+                .hasMessageContaining(folder.resolve("no.bin") + ": it is not a fastText model");
         copy("parts.bin", "own.bin");
         assertThatThrownBy(() -> filter("{lang: [en, rru], fasttext_model: own.bin}"))
-                .hasMessageContaining("lang \"rru\" is no label of " + folder.resolve("own.bin"))
+                .hasMessageContaining("lang \"rru\" is not a label of " + folder.resolve("own.bin"))
                 .hasMessageContaining("nearest is \"ru\"");
     }
 

@@ -51,7 +51,7 @@ final class PerplexityModelsTest {
                 .hasMessageContaining("name it with kenlm_model");
         assertThatThrownBy(() -> read("{lang: zh, sp_model: nowhere.model}"))
                 .hasMessageContaining("no file " + folder.resolve("nowhere.model"));
-        assertThatThrownBy(() -> read("{lang: ../zh}")).hasMessageContaining("is no language");
+        assertThatThrownBy(() -> read("{lang: ../zh}")).hasMessageContaining("is not a language code");
     }
 
     @Test
@@ -61,7 +61,7 @@ final class PerplexityModelsTest {
 
         assertThatThrownBy(() -> read("{sp_model: a, kenlm_model: b}"))
                 .isInstanceOf(OperatorRecipeException.class)
-                .hasMessageContaining(folder.resolve("a") + ": no SentencePiece model");
+                .hasMessageContaining(folder.resolve("a") + ": not a SentencePiece model");
         assertThatThrownBy(() -> read("{sp_model: b, kenlm_model: b}"))
                 .isInstanceOf(OperatorRecipeException.class)
                 .hasMessageContaining(folder.resolve("b") + ": line 2: expected \\data\\");

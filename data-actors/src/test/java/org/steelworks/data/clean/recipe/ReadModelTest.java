@@ -57,7 +57,7 @@ class ReadModelTest {
             return model.change().isPresent();
         });
         assertThat(model.change().orElseThrow())
-                .contains(path.toString(), "was changed during the cleaning", "its content is another", "put it back");
+                .contains(path.toString(), "was changed during the job", "its content differs", "restore it");
         assertThat(model.changeOfContent()).isEqualTo(model.change());
         write("model.bin", "weights");
         assertThat(model.change()).isEmpty();

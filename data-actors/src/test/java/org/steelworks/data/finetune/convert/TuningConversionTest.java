@@ -242,7 +242,7 @@ class TuningConversionTest {
                         choice("three", "A. tA\\nB. tB\\nC. tC", "C. tC"),
                         choice("easy", "A. tA\\nB. tB\\nC. tC\\nD. tD", "B. tB"));
         assertThat(report.skipped()).containsEntry("the answer is behind option D", 1L);
-        assertThat(report.notes()).singleElement().asString().contains("ARC_Corpus.json was passed over");
+        assertThat(report.notes()).singleElement().asString().contains("ARC_Corpus.json was skipped");
 
         rules = ReadingRules.COMPAT;
         convert(TuningSet.ARC);
@@ -422,7 +422,7 @@ class TuningConversionTest {
 
         assertThatThrownBy(() -> convert(TuningSet.LIMO, folder.resolve("out")))
                 .isInstanceOf(PrepareFailure.class)
-                .hasMessageContaining("limo.jsonl is read and lies in the output folder");
+                .hasMessageContaining("limo.jsonl is an input and lies in the output folder");
         assertThat(lines("limo.jsonl")).containsExactly(line);
     }
 
@@ -433,8 +433,8 @@ class TuningConversionTest {
         assertThatThrownBy(() -> convert(TuningSet.LIMO))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessage(
-                        "no record is an example of limo (2: key \"question\" is missing, the first in other.jsonl, line 1);"
-                                + " check that --format names the set that these files are of");
+                        "no record is an example of limo (2: key \"question\" is missing, the first in other.jsonl, "
+                                + "line 1); check that --format names the dataset that these files belong to");
         assertThatThrownBy(() -> convert(TuningSet.GSM8K))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("nothing to read in")

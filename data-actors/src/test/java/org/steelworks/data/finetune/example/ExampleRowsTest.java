@@ -46,7 +46,7 @@ class ExampleRowsTest {
                 "{'instruction': 'One?', 'output': ''} | output is empty; expected the text of an answer",
                 "{'instruction': '', 'output': 'a'} | instruction is empty; expected the text of a message",
                 "{'conversations': [{'from': 'human', 'value': 'a'}, {'from': 'gpt', 'value': 'b'}, {'from': 'gpt', 'value': 'c'}]} | conversations[2].value is an answer that follows an answer; expected a question between them, or one answer",
-                "{'messages': [{'role': 'user', 'content': 'a'}]} | the conversation has no answer; expected a message of the assistant behind one of the user",
+                "{'messages': [{'role': 'user', 'content': 'a'}]} | the conversation has no answer; expected an assistant message after a user message",
                 "{'messages': [{'role': 'user', 'content': [{'type': 'image_url'}]}]} | messages[0].content[0] is of type \"image_url\"; expected a part of type \"text\"",
                 "{'name': 'a'} | the record has no conversation among its fields (name); expected messages, conversations, or instruction with output",
                 "[1, 2] | the record is an array, expected a JSON object",
@@ -73,7 +73,7 @@ class ExampleRowsTest {
         assertThatThrownBy(() -> write(file))
                 .isInstanceOf(IOException.class)
                 .hasMessage(
-                        "1 of 4 rows are no examples, and data.max_bad allows 0.05 of them (1 not a text). The first: "
+                        "1 of 4 rows are not valid examples, and data.max_bad allows 0.05 of them (1 not a text). The first: "
                                 + file + ", line 3: output is a number; expected a text. All are in "
                                 + folder.resolve("out/quarantine.jsonl") + "; repair them, or raise data.max_bad");
     }

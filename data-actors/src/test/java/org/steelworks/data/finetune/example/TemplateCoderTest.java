@@ -103,7 +103,7 @@ class TemplateCoderTest {
                 .hasMessageContaining("has no token <|user|>")
                 .hasMessageContaining("chat_template.jinja needs");
         assertThatThrownBy(() -> text("{% for m in messages %}{{ m.content }}\n{% endfor %}"))
-                .hasMessageContaining("writes no special token behind an answer");
+                .hasMessageContaining("writes no special token after an answer");
     }
 
     private String text(String template) throws IOException {

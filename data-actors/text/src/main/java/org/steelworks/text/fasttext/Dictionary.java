@@ -94,7 +94,7 @@ final class Dictionary {
             long count = cursor.int64();
             boolean isLabel = i >= words;
             if (cursor.int8() != (isLabel ? 1 : 0)) {
-                throw InvalidFastTextModel.damaged("entry " + i + " is not of the type that its place says");
+                throw InvalidFastTextModel.damaged("entry " + i + " has the wrong type for its position");
             }
             if (isLabel) {
                 labels[i - words] = new String(text, 0, length, StandardCharsets.UTF_8);

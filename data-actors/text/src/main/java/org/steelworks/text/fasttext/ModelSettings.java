@@ -30,7 +30,8 @@ record ModelSettings(int dimension, int wordNgrams, Loss loss, int buckets, int 
     static ModelSettings read(FileCursor file) throws InvalidFastTextModel {
         if (file.left() < 2 * Integer.BYTES || file.int32() != MAGIC) {
             throw new InvalidFastTextModel(
-                    "it is no fastText model: it does not begin as .bin and .ftz files do; if it is compressed, unpack it");
+                    "it is not a fastText model: it does not begin as .bin and .ftz files do; if it is "
+                            + "compressed, unpack it");
         }
         int version = file.int32();
         if (version < 1 || version > NEWEST) {

@@ -54,7 +54,7 @@ final class ArpaFile implements Closeable {
         }
         for (; c >= 0 && c != '\n'; c = readByte()) {
             if (length == LONGEST_LINE) {
-                throw fault("the line is longer than " + LONGEST_LINE + " bytes, so this is no ARPA file");
+                throw fault("the line is longer than " + LONGEST_LINE + " bytes, so this is not an ARPA file");
             }
             if (length == line.length) {
                 line = Arrays.copyOf(line, 2 * length);

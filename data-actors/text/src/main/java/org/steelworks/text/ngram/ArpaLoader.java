@@ -163,7 +163,7 @@ final class ArpaLoader {
         }
         float backoff = file.number();
         if (Float.isInfinite(backoff) || file.nextField()) {
-            throw file.fault("expected a back-off weight and nothing behind it in \"" + file.text() + "\"");
+            throw file.fault("expected a back-off weight and nothing after it in \"" + file.text() + "\"");
         }
         return backoff == 0 ? NOTHING_BEGINS_SO : backoff;
     }

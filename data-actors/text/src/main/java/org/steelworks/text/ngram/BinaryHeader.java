@@ -73,7 +73,7 @@ record BinaryHeader(float multiplier, Kind kind, boolean hasWords, long[] counts
     /** @param file one that {@link #begins} so */
     static BinaryHeader read(LargeBytes file) throws InvalidLanguageModel {
         if (matches(file, MAGIC + " incomplete")) {
-            throw new InvalidLanguageModel("its build was broken off; run build_binary again");
+            throw new InvalidLanguageModel("its build was interrupted; run build_binary again");
         }
         if (!matches(file, VERSION) || file.size() < COUNTS) {
             throw new InvalidLanguageModel("it is of another version of KenLM's binary format than 5; run a recent"

@@ -56,8 +56,9 @@ final class HashTable {
      */
     long insert(long key, long entriesBefore) throws InvalidLanguageModel {
         if (entriesBefore + 1 >= buckets) {
-            throw new InvalidLanguageModel("a table of " + buckets + " places is full, since the model lacks the"
-                    + " endings of too many of its n-grams; write the model again without pruning single n-grams");
+            throw new InvalidLanguageModel("a table of " + buckets
+                    + " slots is full, since the model lacks the endings of too many of its n-grams; write the "
+                    + "model again without pruning single n-grams");
         }
         long bucket = Long.remainderUnsigned(key, buckets);
         while (bytes.getLong(start + bucket * stride) != 0) {

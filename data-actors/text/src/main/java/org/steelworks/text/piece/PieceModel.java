@@ -76,7 +76,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
             }
         }
         if (pieces.isEmpty()) {
-            throw new InvalidPieceModel("no SentencePiece model: it has no pieces");
+            throw new InvalidPieceModel("not a SentencePiece model: it has no pieces");
         }
         checkUnknown(pieces);
         return new PieceModel(
@@ -106,14 +106,14 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
             }
         }
         if (text.length == 0) {
-            throw new InvalidPieceModel("no SentencePiece model: a piece is empty");
+            throw new InvalidPieceModel("not a SentencePiece model: a piece is empty");
         }
         return new Piece(text, score, kind);
     }
 
     private static Kind kind(int number) {
         if (number < 1 || number > Kind.values().length) {
-            throw new InvalidPieceModel("no SentencePiece model: a piece is of unknown type " + number);
+            throw new InvalidPieceModel("not a SentencePiece model: a piece is of unknown type " + number);
         }
         return Kind.values()[number - 1];
     }
@@ -173,7 +173,7 @@ record PieceModel(Algorithm algorithm, List<Piece> pieces, boolean byteFallback,
         long unknown = pieces.stream().filter(p -> p.kind() == Kind.UNKNOWN).count();
         if (unknown != 1) {
             throw new InvalidPieceModel(
-                    "no SentencePiece model: " + unknown + " pieces stand for the unknown, expected one");
+                    "not a SentencePiece model: " + unknown + " pieces stand for the unknown, expected one");
         }
     }
 

@@ -49,7 +49,7 @@ final class PieceTrie {
                     node = targets[slot];
                 }
                 if (idOfNode[node] != NONE) {
-                    throw new InvalidPieceModel("no SentencePiece model: pieces " + idOfNode[node] + " and " + id
+                    throw new InvalidPieceModel("not a SentencePiece model: pieces " + idOfNode[node] + " and " + id
                             + " are both \"" + PieceModel.text(pieces.get(id)) + "\"");
                 }
                 idOfNode[node] = id;

@@ -116,6 +116,6 @@ final class WireFields {
     }
 
     private InvalidPieceModel broken(String why) {
-        return new InvalidPieceModel("no SentencePiece model: " + why + " (byte " + next + ")");
+        return new InvalidPieceModel("not a SentencePiece model: " + why + " (byte " + next + ")");
     }
 }

@@ -52,7 +52,7 @@ public record ChatTemplateText(String where, String text, Map<String, String> to
             return Optional.empty();
         }
         if (!template.isTextual()) {
-            throw folder.invalid(file, "key " + KEY + " is no text, and no list that has one named default");
+            throw folder.invalid(file, "key " + KEY + " is neither a string nor a list with a template named default");
         }
         String where = folder + "/" + file + ", key " + KEY;
         return Optional.of(new ChatTemplateText(where, template.textValue(), tokens(folder, config)));

@@ -83,7 +83,7 @@ final class DefinitionReader {
         while (json.nextToken() == JsonToken.FIELD_NAME) {
             String token = json.currentName();
             if (json.nextToken() != JsonToken.VALUE_NUMBER_INT) {
-                throw folder.invalid(file, "the id of token '" + token + "' is no whole number");
+                throw folder.invalid(file, "the id of token '" + token + "' is not a whole number");
             }
             vocabulary.put(token, json.getIntValue());
         }
@@ -98,7 +98,8 @@ final class DefinitionReader {
             }
             JsonNode pair = tree(json);
             if (pair.size() != 2 || !pair.path(0).isTextual() || !pair.path(1).isTextual()) {
-                throw folder.invalid(TokenizerFolder.WHOLE, "merge " + (merges.size() + 1) + " is no pair of tokens");
+                throw folder.invalid(
+                        TokenizerFolder.WHOLE, "merge " + (merges.size() + 1) + " is not a pair of tokens");
             }
             merges.add(pair.path(0).textValue(), pair.path(1).textValue());
         }

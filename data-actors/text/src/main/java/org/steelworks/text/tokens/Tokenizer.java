@@ -61,8 +61,7 @@ public final class Tokenizer implements AutoCloseable {
                 return new ByteLevelEngine(encoder, folder.toString());
             } catch (IllegalArgumentException e) {
                 throw new InvalidTokenizer(
-                        "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from where they come",
-                        e);
+                        "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from their source", e);
             }
         }
         LibraryEngine.Definition whole = () -> json(folder, definition);

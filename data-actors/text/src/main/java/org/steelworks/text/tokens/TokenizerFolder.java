@@ -77,11 +77,11 @@ public final class TokenizerFolder {
                 JsonParser json = JSON.createParser(text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw new InvalidTokenizer(
-                        folder.resolve(name) + ": holds JSON, but no object; it is not a tokenizer file");
+                        folder.resolve(name) + ": is JSON, but not an object; it is not a tokenizer file");
             }
             T read = reading.read(json);
             if (json.nextToken() != null) {
-                throw new JsonParseException(json, "text behind the object");
+                throw new JsonParseException(json, "text after the object");
             }
             return read;
         } catch (CharacterCodingException e) {
@@ -90,7 +90,7 @@ public final class TokenizerFolder {
             long line = e.getLocation() == null ? 0 : e.getLocation().getLineNr();
             throw new InvalidTokenizer(
                     folder.resolve(name) + ", line " + line + ": not valid JSON (" + e.getOriginalMessage()
-                            + "); copy the file again from where it comes",
+                            + "); copy the file again from its source",
                     e);
         }
     }
@@ -104,8 +104,7 @@ public final class TokenizerFolder {
     }
 
     private InvalidTokenizer notUtf8(String name, CharacterCodingException e) {
-        return new InvalidTokenizer(
-                folder.resolve(name) + ": not UTF-8 text; copy the file again from where it comes", e);
+        return new InvalidTokenizer(folder.resolve(name) + ": not UTF-8 text; copy the file again from its source", e);
     }
 
     InvalidTokenizer invalid(String name, String why) {

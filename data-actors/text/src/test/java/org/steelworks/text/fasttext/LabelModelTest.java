@@ -107,8 +107,8 @@ final class LabelModelTest {
 
         assertThatThrownBy(() -> open("text", "__label__en steel".getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(InvalidFastTextModel.class)
-                .hasMessageStartingWith(folder.resolve("text") + ": it is no fastText model");
-        assertThatThrownBy(() -> open("empty", new byte[0])).hasMessageContaining("it is no fastText model");
+                .hasMessageStartingWith(folder.resolve("text") + ": it is not a fastText model");
+        assertThatThrownBy(() -> open("empty", new byte[0])).hasMessageContaining("it is not a fastText model");
         assertThatThrownBy(() -> open("new", with(sound, VERSION, 13))).hasMessageContaining("version 13");
         assertThatThrownBy(() -> open("loss", with(sound, LOSS, 5))).hasMessageContaining("its loss has number 5");
         assertThatThrownBy(() -> open("long", with(sound, LONGEST, 1000))).hasMessageContaining("1000 characters");

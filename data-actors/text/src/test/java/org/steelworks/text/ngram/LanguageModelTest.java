@@ -132,7 +132,7 @@ final class LanguageModelTest {
         byte[] unfinished = new byte[200];
         byte[] mark = "mmap lm http://kheafield.com/code incomplete\n".getBytes(StandardCharsets.US_ASCII);
         System.arraycopy(mark, 0, unfinished, 0, mark.length);
-        refuses(unfinished, "its build was broken off");
+        refuses(unfinished, "its build was interrupted");
         byte[] kind = sound.clone();
         kind[96] = 9;
         refuses(kind, "is not known");

@@ -175,7 +175,7 @@ class TokenizerTest {
             ArrayNode several = settings.putArray("chat_template");
             several.addObject().put("name", "tool_use").put("template", "b");
             Goldens.JSON.writeValue(config.toFile(), settings);
-            assertThatThrownBy(tokenizer::chatTemplate).hasMessageContaining("key chat_template is no text");
+            assertThatThrownBy(tokenizer::chatTemplate).hasMessageContaining("key chat_template is neither a string");
             several.addObject().put("name", "default").put("template", "c");
             Goldens.JSON.writeValue(config.toFile(), settings);
             assertThat(tokenizer.chatTemplate().orElseThrow().text()).isEqualTo("c");

@@ -35,7 +35,7 @@ final class ListMethods {
                             return (long) i;
                         }
                     }
-                    throw run.failure("it asks for the place of what is not in a list");
+                    throw run.failure("it asks for the index of a value that is not in the list");
                 };
             default -> null;
         };

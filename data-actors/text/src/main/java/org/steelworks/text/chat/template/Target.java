@@ -16,7 +16,8 @@ interface Target {
     static Target field(String name, String field) {
         return (scope, value) -> {
             if (!(scope.get(name) instanceof Namespace namespace)) {
-                throw scope.run().failure("it sets the field '" + field + "' of '" + name + "', which is no namespace");
+                throw scope.run()
+                        .failure("it sets the field '" + field + "' of '" + name + "', which is not a namespace");
             }
             namespace.fields().put(MarkedText.of(field), value);
         };

@@ -160,7 +160,7 @@ final class TextMethods {
     private static String separator(Run run, Object value) {
         String separator = Values.text(run, value).toString();
         if (separator.isEmpty()) {
-            throw run.failure("it splits a text at an empty one");
+            throw run.failure("it splits a string at an empty separator");
         }
         return separator;
     }
@@ -216,7 +216,7 @@ final class TextMethods {
 
     private static long found(Run run, long place) {
         if (place < 0) {
-            throw run.failure("it asks for the place of what is not in a text");
+            throw run.failure("it asks for the index of a substring that is not in the string");
         }
         return place;
     }

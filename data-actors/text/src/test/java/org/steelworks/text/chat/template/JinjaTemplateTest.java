@@ -86,7 +86,7 @@ class JinjaTemplateTest {
                 "{{ 1 is filter }};line 3 has the test 'is filter'",
                 "{{ joiner(1) }};line 3 has the function joiner()",
                 "{{ 'a'.encode() }};line 3 has the method .encode() of a text",
-                "{{ '%d' % 1 }};line 3 has a text with % behind it",
+                "{{ '%d' % 1 }};line 3 has string formatting with %",
                 "{% for a in [1] recursive %}{% endfor %};line 3 has a loop that calls itself",
                 "{% if true %}a;line 3 has a {% if %} without end",
                 "a{% endfor %};line 3 has the statement {% endfor %}",

@@ -30,7 +30,7 @@ public final class Arithmetic {
             return repeated(run, right, whole(left));
         }
         if (sign.equals("%") && left instanceof MarkedText) {
-            throw run.unknown("a text with % behind it");
+            throw run.unknown("string formatting with %");
         }
         throw run.failure("it computes " + Values.type(left) + " " + sign + " " + Values.type(right));
     }

@@ -35,7 +35,7 @@ public final class Run {
     public void spend(long steps) {
         left -= steps;
         if (steps < 0 || left < 0) {
-            throw failure("it does not come to an end within a reasonable number of steps");
+            throw failure("it does not finish within a reasonable number of steps");
         }
     }
 
