@@ -38,6 +38,15 @@ final class StepState {
         this.prepared = new Prepared[members];
     }
 
+    void addRoot(int bucket, LeafTree.Node node) {
+        roots.computeIfAbsent(bucket, b -> new HashSet<>()).add(node);
+    }
+
+    boolean hasRoot(int bucket, LeafTree.Node node) {
+        Set<LeafTree.Node> present = roots.get(bucket);
+        return present != null && present.contains(node);
+    }
+
     boolean preparedBy(int member) {
         return prepared[member] != null;
     }

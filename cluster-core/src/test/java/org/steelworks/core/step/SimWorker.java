@@ -681,7 +681,7 @@ final class SimWorker implements StepPort {
     private void arriveRemote(long generation, int from, Item item, Remote root) {
         if (machine.generation() != generation) {
             world.dropped++;
-        } else if (machine.wants(from, item)) {
+        } else if (machine.claim(from, item)) {
             remote.put(new Place(item.bucket(), item.node()), root);
             machine.onItem(from, item, world.now());
         }
@@ -690,7 +690,7 @@ final class SimWorker implements StepPort {
     private void arriveRemote(long generation, int from, Item item, RemoteReduced bucket) {
         if (machine.generation() != generation) {
             world.dropped++;
-        } else if (machine.wants(from, item)) {
+        } else if (machine.claim(from, item)) {
             if (!bucket.intact(item.bucket())) {
                 world.moved++;
                 return;
@@ -706,7 +706,7 @@ final class SimWorker implements StepPort {
             world.dropped++;
             return;
         }
-        if (!machine.wants(from, item)) {
+        if (!machine.claim(from, item)) {
             return;
         }
         int b = item.bucket();

@@ -581,7 +581,7 @@ final class StepEngine implements StepPort {
         }
         Item item = FrameItems.item(key);
         int buckets = work.memory().buckets().size();
-        if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.wants(key.sender(), item)) {
+        if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.claim(key.sender(), item)) {
             return null;
         }
         return memoryOf(item, totalLength);
@@ -598,7 +598,7 @@ final class StepEngine implements StepPort {
         if (item.bucket() < 0
                 || item.bucket() >= buckets.size()
                 || totalLength != buckets.bucket(item.bucket()).length() * Float.BYTES
-                || !machine.wants(key.sender(), item)) {
+                || !machine.claim(key.sender(), item)) {
             return false;
         }
         if (item.kind() == ItemKind.GRADIENT) {
@@ -652,7 +652,7 @@ final class StepEngine implements StepPort {
                 Item item = FrameItems.item(key);
                 ByteBuffer state = arrivingState.remove(item);
                 // the step may have been decided while it was on its way
-                if (state != null && machine.wants(key.sender(), item)) {
+                if (state != null && machine.claim(key.sender(), item)) {
                     placeState(item.bucket(), state);
                     stateBuffers.give(state);
                     machine.onItem(key.sender(), item, nowNs);

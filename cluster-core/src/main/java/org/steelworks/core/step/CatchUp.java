@@ -1,0 +1,78 @@
+package org.steelworks.core.step;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Brings a member's buckets to the base of a new generation: loads them from the checkpoint, or asks peers for them. */
+final class CatchUp {
+    private final Seat seat;
+    private final StepProgress progress;
+    private final BucketVersions buckets;
+    private final RepairTimer repair;
+    private final StepPort port;
+
+    CatchUp(Seat seat, StepProgress progress, BucketVersions buckets, RepairTimer repair, StepPort port) {
+        this.seat = seat;
+        this.progress = progress;
+        this.buckets = buckets;
+        this.repair = repair;
+        this.port = port;
+    }
+
+    /** @param first whether to start loads too; requests to peers are repeated, loads are not */
+    void fetchMissing(long nowNs, boolean first) {
+        if (buckets.isDraining()) {
+            return;
+        }
+        List<Integer> loadStates = new ArrayList<>();
+        List<Integer> loadWeights = new ArrayList<>();
+        MissingItems missing = new MissingItems(seat.members());
+        for (int b = 0; b < buckets.count(); b++) {
+            int source = seat.plan().sources()[b];
+            if (buckets.isUpdating(b) || (source >= 0 && buckets.isLoading(b))) {
+                continue;
+            }
+            if (seat.keeps(b)) {
+                if (!buckets.hasState(b, progress.decided())) {
+                    pick(source, b, loadStates, missing, Item.state(progress.decided(), b));
+                }
+            } else if (!buckets.hasWeights(b, progress.decided())) {
+                pick(source, b, loadWeights, missing, Item.weights(progress.decided(), b));
+            }
+        }
+        if (first) {
+            loadStates.removeIf(b -> !buckets.startLoad(b, true));
+            loadWeights.removeIf(b -> !buckets.startLoad(b, false));
+            if (!loadStates.isEmpty() || !loadWeights.isEmpty()) {
+                port.load(seat.generation(), seat.plan().base(), loadStates, loadWeights);
+            }
+        }
+        missing.ask(port);
+        repair.asked(nowNs);
+    }
+
+    private static void pick(int source, int bucket, List<Integer> loads, MissingItems missing, Item item) {
+        if (source < 0) {
+            loads.add(bucket);
+        } else {
+            missing.add(source, item);
+        }
+    }
+
+    /** Whether all weights, and the state of all buckets that this member keeps, are those of the base. */
+    boolean isComplete() {
+        return !buckets.isUpdating()
+                && !buckets.isLoading()
+                && buckets.withoutWeightsOf(progress.decided()).isEmpty()
+                && statesAtDecided();
+    }
+
+    private boolean statesAtDecided() {
+        for (int b = 0; b < buckets.count(); b++) {
+            if (seat.keeps(b) && !buckets.hasState(b, progress.decided())) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

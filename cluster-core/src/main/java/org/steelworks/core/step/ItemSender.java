@@ -1,0 +1,88 @@
+package org.steelworks.core.step;
+
+import java.util.List;
+
+/** Sends a member's Prepared and its new weights to peers, and sends items again when a peer asks for them. */
+final class ItemSender {
+    private final Seat seat;
+    private final StepProgress progress;
+    private final BucketVersions buckets;
+    private final StepPort port;
+    private final EarlyAsks earlyAsks = new EarlyAsks();
+    private Prepared lastPrepared;
+
+    ItemSender(Seat seat, StepProgress progress, BucketVersions buckets, StepPort port) {
+        this.seat = seat;
+        this.progress = progress;
+        this.buckets = buckets;
+        this.port = port;
+    }
+
+    void generationEnded() {
+        earlyAsks.clear();
+        lastPrepared = null;
+    }
+
+    void sendPrepared(Prepared share) {
+        lastPrepared = share;
+        for (int peer = 0; peer < seat.members(); peer++) {
+            if (peer != seat.index()) {
+                port.sendPrepared(peer, share);
+            }
+        }
+    }
+
+    void sendWeights(long step) {
+        for (int b = 0; b < buckets.count(); b++) {
+            if (seat.keeps(b)) {
+                sendWeights(step, b);
+            }
+        }
+    }
+
+    void sendWeights(long step, int bucket) {
+        for (int peer : seat.exchange().weightsTo(seat.index(), bucket)) {
+            port.send(peer, Item.weights(step, bucket));
+        }
+    }
+
+    void resend(int peer, List<Item> missing) {
+        for (Item item : missing) {
+            if (item.kind() == ItemKind.PREPARED) {
+                if (lastPrepared != null && lastPrepared.step() == item.step()) {
+                    port.sendPrepared(peer, lastPrepared);
+                }
+            } else if (!sendIfThere(peer, item) && item.step() >= progress.decided()) {
+                earlyAsks.add(peer, item);
+            }
+        }
+    }
+
+    /** Answers requests that came before the update of {@code step} was done. */
+    void onApplied(long step) {
+        earlyAsks.applied(step, this::sendIfThere);
+    }
+
+    private boolean sendIfThere(int peer, Item item) {
+        boolean there = has(item);
+        if (there) {
+            port.send(peer, item);
+        }
+        return there;
+    }
+
+    private boolean has(Item item) {
+        int b = item.bucket();
+        if (b < 0 || b >= buckets.count()) {
+            return false;
+        }
+        return switch (item.kind()) {
+            case GRADIENT -> seat.current().ownRoots.contains(item);
+            case REDUCED ->
+                item.step() == seat.current().step && seat.current().reduced.get(b);
+            case WEIGHTS -> buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b);
+            case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
+            case PREPARED -> false;
+        };
+    }
+}

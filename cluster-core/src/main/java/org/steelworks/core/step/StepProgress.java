@@ -1,0 +1,132 @@
+package org.steelworks.core.step;
+
+import java.util.BitSet;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.generation.StopReport;
+
+/** How far a member has come: its last decided and prepared steps, and the generation of each. Outlives generations. */
+final class StepProgress {
+    private final BucketVersions buckets;
+    private final UnrecordedSteps unrecorded;
+    private final ValidationTurn validation;
+    private final StepPort port;
+
+    private long decided = -1;
+    private long appliedSteps;
+    private long decidedIn;
+    private long prepared = -1;
+    private long preparedIn;
+    /** Number of the newest generation whose base was taken; 0 before the first. */
+    private long enteredIn;
+
+    private Decision decision;
+    /** The checkpoint or beginning that buckets were last loaded from, or null. */
+    private Base loadedFrom;
+
+    StepProgress(BucketVersions buckets, UnrecordedSteps unrecorded, ValidationTurn validation, StepPort port) {
+        this.buckets = buckets;
+        this.unrecorded = unrecorded;
+        this.validation = validation;
+        this.port = port;
+    }
+
+    long decided() {
+        return decided;
+    }
+
+    long prepared() {
+        return prepared;
+    }
+
+    long appliedSteps() {
+        return appliedSteps;
+    }
+
+    /** The last decided step, or null if this member does not know its decision. */
+    StableStep lastStep() {
+        boolean known = decision != null && decision.step() == decided;
+        return known ? unrecorded.lastOr(decided, decision).of(decision) : null;
+    }
+
+    /** Whether the ledger has a digest of the weights after the last decided step. */
+    boolean isDigested(StepSpec spec) {
+        return decided > 0 && decided % spec.weightsDigestEvery() == 0;
+    }
+
+    StopReport report() {
+        return new StopReport(
+                decided,
+                appliedSteps,
+                decidedIn,
+                prepared,
+                preparedIn,
+                held(),
+                decided < 0 ? new BitSet() : buckets.weightsSoonOf(decided),
+                enteredIn,
+                decision,
+                unrecorded.decisions());
+    }
+
+    /** Buckets whose state this member has as of its decided step, once updates and loads under way are done. */
+    BitSet held() {
+        return decided < 0 ? new BitSet() : buckets.statesSoonOf(decided);
+    }
+
+    /**
+     * Makes the plan's base the last decided step.
+     *
+     * @param outdated whether this member's state was trained on samples that the run no longer has
+     */
+    void adoptBase(GenerationPlan plan, boolean outdated) {
+        Base base = plan.base();
+        long target = base.step();
+        boolean fromMembers = base.source() == Base.Source.MEMBERS;
+        Decision known = plan.decision();
+        boolean behind = !outdated && decided == target - 1 && prepared == target && preparedIn == plan.decidedIn();
+        if (fromMembers && behind && known != null) {
+            apply(StableStep.unmeasured(known), buckets.statesOf(decided));
+            decidedIn = plan.decidedIn();
+        } else if (!fromMembers || decided != target || outdated) {
+            // what an earlier generation loaded from the same checkpoint, or is still loading, stays valid
+            if (decided != target || outdated || !base.equals(loadedFrom)) {
+                buckets.forgetAll();
+                validation.forget();
+            }
+            loadedFrom = fromMembers ? null : base;
+            decision = known;
+            decidedIn = plan.decidedIn();
+            unrecorded.clear();
+        }
+        decided = target;
+        prepared = target;
+        enteredIn = plan.generation().number();
+        appliedSteps = base.appliedSteps();
+        if (known != null && target > plan.recordedThrough() && unrecorded.last() < target) {
+            decision = known;
+            decidedIn = plan.decidedIn();
+            unrecorded.add(StableStep.unmeasured(known));
+        }
+    }
+
+    void prepare(long step, long generation) {
+        prepared = step;
+        preparedIn = generation;
+    }
+
+    void decide(long step, long generation, Decision outcome) {
+        decided = step;
+        decidedIn = generation;
+        appliedSteps = outcome.appliedSteps();
+    }
+
+    /** Starts the optimizer update of the given buckets. */
+    void apply(StableStep step, BitSet of) {
+        decision = step.decision();
+        validation.forget();
+        unrecorded.add(step);
+        port.apply(decision, buckets.update(of));
+    }
+}

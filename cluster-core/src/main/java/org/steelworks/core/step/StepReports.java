@@ -1,0 +1,105 @@
+package org.steelworks.core.step;
+
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.core.protocol.StepNotice;
+
+/** Reports the results of steps to the coordinator. No step waits for an answer to these reports. */
+final class StepReports {
+    private static final long RESEND_STABLE_NS = 1_000_000_000L;
+    /** Steps between two speed reports. */
+    private static final int SPEED_SAID_EVERY = 4;
+
+    private final StepSpec spec;
+    private final Seat seat;
+    private final StepProgress progress;
+    private final UnrecordedSteps unrecorded;
+    private final WeightDigests digests;
+    private final ValidationTurn validation;
+    private final StepPort port;
+    /** The shortest time that the leaves of a step took since the last report. */
+    private long leavesNs = Long.MAX_VALUE;
+
+    private long stableSentNs;
+
+    StepReports(
+            StepSpec spec,
+            Seat seat,
+            StepProgress progress,
+            UnrecordedSteps unrecorded,
+            WeightDigests digests,
+            ValidationTurn validation,
+            StepPort port) {
+        this.spec = spec;
+        this.seat = seat;
+        this.progress = progress;
+        this.unrecorded = unrecorded;
+        this.digests = digests;
+        this.validation = validation;
+        this.port = port;
+    }
+
+    void generationBegins() {
+        leavesNs = Long.MAX_VALUE;
+    }
+
+    /** Reports the speed of this member every few steps. */
+    void computed(long durationNs) {
+        leavesNs = Math.min(leavesNs, durationNs);
+        if (seat.members() > 1 && seat.current().step % SPEED_SAID_EVERY == 0) {
+            port.report(new StepNotice.Computed(seat.generation(), seat.current().step, leavesNs));
+            leavesNs = Long.MAX_VALUE;
+        }
+    }
+
+    /** Reports what is stable: all Prepared of the following step are in, so it can never be lost any more. */
+    void stable() {
+        if (seat.index() != 0) {
+            return;
+        }
+        port.report(new StepNotice.Stable(
+                seat.generation(), progress.decided(), unrecorded.through(progress.decided() - 1)));
+    }
+
+    void repeatStable(long nowNs) {
+        if (nowNs - stableSentNs > RESEND_STABLE_NS) {
+            stableSentNs = nowNs;
+            stable();
+        }
+    }
+
+    /** Reports the first replica whose digest differs from its primary's, and returns whether there is one. */
+    boolean copyDiffers(List<Prepared> shares) {
+        for (int peer = 0; peer < shares.size(); peer++) {
+            int bucket = digests.differing(shares.get(peer));
+            if (bucket >= 0) {
+                port.report(new StepNotice.Differs(seat.generation(), progress.decided(), bucket, peer));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void nonFinite(OutcomeRule.Outcome outcome) {
+        if (!seat.current().reportedNonFinite) {
+            seat.current().reportedNonFinite = true;
+            port.report(new StepNotice.NonFinite(
+                    seat.generation(), seat.current().step, outcome.decision().gradientDigest(), outcome.reason()));
+        }
+    }
+
+    /** Reports the last step once its digests and its validation are complete. */
+    void finished() {
+        if (digests.outstanding() || validation.outstanding()) {
+            return;
+        }
+        stable();
+        port.report(new StepNotice.Finished(
+                seat.generation(),
+                progress.decided(),
+                progress.lastStep(),
+                Arrays.stream(seat.primaryBuckets()).boxed().toList(),
+                progress.isDigested(spec) ? List.of(digests.own()) : List.of(),
+                validation.losses()));
+    }
+}
