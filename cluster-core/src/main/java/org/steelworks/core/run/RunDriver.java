@@ -24,6 +24,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
+import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
@@ -104,11 +105,11 @@ final class RunDriver implements CoordinatorPort {
         this.stopAsked = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
-            machine.recover(state.plan(), state.stopRequested(), feedMoved);
+            machine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
         }
-        machine.data(history.data(), history.dataWait());
+        machine.takeover().data(history.data(), history.dataWait());
         if (history.validationMissing()) {
-            machine.validationMissing(history.recorded());
+            machine.takeover().validationMissing(history.recorded());
         }
         this.stopWaits = state.stopRequested();
         if (history.recorded() > 0) {
@@ -345,7 +346,7 @@ final class RunDriver implements CoordinatorPort {
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
                 && servedNumber > 0) {
-            machine.onPart(part, nowNs());
+            machine.saves().onPart(part, nowNs());
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
             ports.answered(answered.prompt());
@@ -453,7 +454,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private void goBackWhenInDoubt() {
-        CoordinatorMachine.Doubt doubt = machine.doubt();
+        Doubt doubt = machine.doubt();
         if (doubt != null && !turning && result == null) {
             turning = true;
             context.pipeToSelf(
@@ -591,7 +592,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onStored(long step) {
-        machine.onStored(step, nowNs());
+        machine.saves().onStored(step, nowNs());
     }
 
     void onPublished(long step) {
@@ -599,7 +600,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onPublishFailed(long step, Reason why) {
-        machine.onPublishFailed(step, why, nowNs());
+        machine.saves().onFailed(step, why, nowNs());
     }
 
     // ---- what the machine causes

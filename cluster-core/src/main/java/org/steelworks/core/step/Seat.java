@@ -1,5 +1,6 @@
 package org.steelworks.core.step;
 
+import java.util.BitSet;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
@@ -78,6 +79,14 @@ final class Seat {
     /** Whether this member updates a bucket itself: it is a holder and does not wait for late state. */
     boolean keeps(int bucket) {
         return holds(bucket) && !late.lacks(bucket);
+    }
+
+    BitSet keptBuckets() {
+        BitSet kept = new BitSet();
+        for (int b = 0; b < plan.generation().buckets(); b++) {
+            kept.set(b, keeps(b));
+        }
+        return kept;
     }
 
     StepState current() {

@@ -207,19 +207,19 @@ public final class StepMachine {
         if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || waitsForSnapshot()) {
             return;
         }
-        enter(progress.decided() >= seat.plan().lastStep() ? Phase.FINISHING : Phase.STEPPING);
+        GenerationPlan plan = seat.plan();
+        long decided = progress.decided();
+        enter(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);
         port.report(new StepNotice.Ready(generation()));
         // whoever has come copies state: what there is of it has to be equal first
-        boolean shared =
-                seat.plan().base().source() == Base.Source.MEMBERS && seat.members() > 1 && phase == Phase.STEPPING;
+        boolean shared = plan.base().source() == Base.Source.MEMBERS && seat.members() > 1 && phase == Phase.STEPPING;
         digest(progress.isDigested(spec) || shared);
         // what is recorded already was validated before, and the beginning once the first step is recorded
-        boolean unrecordedBase = progress.decided() == 0
-                ? seat.plan().recordedThrough() <= 0
-                : seat.plan().decision() != null
-                        && progress.decided() > seat.plan().recordedThrough();
-        wantValidation(unrecordedBase || seat.plan().validation() == BaseValidation.MAKE_UP);
-        if (seat.plan().validation() == BaseValidation.SKIP) {
+        boolean unrecordedBase = decided == 0
+                ? plan.recordedThrough() <= 0
+                : plan.decision() != null && decided > plan.recordedThrough();
+        wantValidation(unrecordedBase || plan.validation() == BaseValidation.MAKE_UP);
+        if (plan.validation() == BaseValidation.SKIP) {
             validation.skipRest();
         }
         if (mustSaveBase()) {
@@ -367,19 +367,20 @@ public final class StepMachine {
 
     private void tryCompute(long nowNs) {
         tryValidate();
+        StepState current = seat.current();
         boolean free = phase == Phase.STEPPING
-                && !seat.current().computing
+                && !current.computing
                 && !validation.outstanding()
                 && !buckets.isUpdating()
                 && !unrecorded.isFull()
-                && seat.current().step <= seat.plan().lastStep();
+                && current.step <= seat.plan().lastStep();
         if (free && blocks.arePresent()) {
-            seat.current().computing = true;
-            seat.current().computingNs = nowNs;
-            seat.current().blocksWaitNs = seat.current().blocksMissedNs < 0 ? 0 : nowNs - seat.current().blocksMissedNs;
-            port.compute(generation(), seat.current().step, seat.range(), awaitedWeights());
-        } else if (free && seat.current().blocksMissedNs < 0) {
-            seat.current().blocksMissedNs = nowNs;
+            current.computing = true;
+            current.computingNs = nowNs;
+            current.blocksWaitNs = current.blocksMissedNs < 0 ? 0 : nowNs - current.blocksMissedNs;
+            port.compute(generation(), current.step, seat.range(), awaitedWeights());
+        } else if (free && current.blocksMissedNs < 0) {
+            current.blocksMissedNs = nowNs;
         }
     }
 
@@ -469,13 +470,14 @@ public final class StepMachine {
         if (phase != Phase.STEPPING || !seat.current().allPrepared()) {
             return;
         }
-        List<Prepared> shares = Arrays.asList(seat.current().prepared);
+        StepState current = seat.current();
+        List<Prepared> shares = Arrays.asList(current.prepared);
         if (reports.copyDiffers(shares)) {
             return;
         }
-        OutcomeRule.Outcome outcome = outcomes.decide(
-                seat.current().step, progress.appliedSteps(), seat.plan().skipStep() == seat.current().step, shares);
-        if (!outcome.finite() && seat.plan().skipStep() != seat.current().step) {
+        boolean skipped = seat.plan().skipStep() == current.step;
+        OutcomeRule.Outcome outcome = outcomes.decide(current.step, progress.appliedSteps(), skipped, shares);
+        if (!outcome.finite() && !skipped) {
             reports.nonFinite(outcome);
             return;
         }
@@ -487,16 +489,11 @@ public final class StepMachine {
                 ? outcome.decision().withValidationLossBefore(validationLoss)
                 : outcome.decision();
         long durationNs = nowNs - stepStartNs;
-        progress.decide(seat.current().step, generation(), outcomeDecision);
+        progress.decide(current.step, generation(), outcomeDecision);
         reports.stable();
-        BitSet held = new BitSet();
-        for (int b = 0; b < buckets.count(); b++) {
-            held.set(b, seat.keeps(b));
-        }
         seat.late().decided();
-        progress.apply(new StableStep(outcomeDecision, durationNs, seat.current().blocksWaitNs), held);
-        // now, not with the update: a member that holds nothing has none to wait for and would begin the next step
-        // first
+        progress.apply(new StableStep(outcomeDecision, durationNs, current.blocksWaitNs), seat.keptBuckets());
+        // not after the update: a member that holds nothing has no update, and would begin the next step first
         wantValidation(true);
         advance(nowNs);
     }
@@ -655,8 +652,7 @@ public final class StepMachine {
             }
             reports.finished();
         } else if (phase == Phase.STOPPED && repair.due(nowNs)) {
-            // A coordinator that died after saying Stop leaves a successor that takes this generation for a running
-            // one.
+            // if the coordinator died after sending Stop, its successor believes that this generation still runs
             repair.asked(nowNs);
             port.report(new StepNotice.Overdue(generation(), seat.current().step, List.of()));
         }
@@ -694,13 +690,8 @@ public final class StepMachine {
         reports.repeatStable(nowNs);
         tryCompute(nowNs);
         if (!seat.isPrepared()) {
-            seat.late()
-                    .askStates(
-                            seat.plan(),
-                            progress.decided(),
-                            b -> buckets.hasWeights(b, progress.decided()),
-                            port,
-                            nowNs);
+            long decided = progress.decided();
+            seat.late().askStates(seat.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
         }
     }
 }

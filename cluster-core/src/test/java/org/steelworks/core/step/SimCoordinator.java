@@ -90,11 +90,11 @@ final class SimCoordinator implements CoordinatorPort {
         startNs = world.now();
         if (world.journal != null) {
             // now and then the successor is on another node, and so is what it feeds
-            machine.recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
+            machine.takeover().recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
-        machine.data(world.dataPlace, world.dataWaiting > 0);
+        machine.takeover().data(world.dataPlace, world.dataWaiting > 0);
         if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
-            machine.validationMissing(world.ledger.size());
+            machine.takeover().validationMissing(world.ledger.size());
         }
         tick(++life);
     }
@@ -278,7 +278,7 @@ final class SimCoordinator implements CoordinatorPort {
         whenAwake(() -> {
             files.put(part, saved);
             if (machine.plan() != null) {
-                machine.onPart(part, world.now());
+                machine.saves().onPart(part, world.now());
             }
         });
     }
@@ -323,7 +323,7 @@ final class SimCoordinator implements CoordinatorPort {
     private void fail(String why) {
         long step = save.step;
         save = null;
-        machine.onPublishFailed(step, Reason.plain(why), world.now());
+        machine.saves().onFailed(step, Reason.plain(why), world.now());
     }
 
     private void publishWhenDurable() {

@@ -209,7 +209,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         } else if (message instanceof WorkerProtocol.Notified told) {
             machine.onNotice(member, told.notice(), nowNs);
         } else if (message instanceof WorkerProtocol.PartReport part) {
-            machine.onPart(part, nowNs);
+            machine.saves().onPart(part, nowNs);
         } else if (message instanceof WorkerProtocol.Refused refused) {
             failure = refused.reason().english();
         }
@@ -250,7 +250,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
         if (part instanceof WorkerProtocol.SaveFailed failed) {
-            inputs.add(() -> machine.onPublishFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
+            inputs.add(() -> machine.saves().onFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
         } else if (saved.size() == buckets()) {
             inputs.add(() -> machine.onPublished(part.step(), System.nanoTime()));
         }

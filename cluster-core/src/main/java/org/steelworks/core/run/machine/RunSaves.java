@@ -14,7 +14,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /** The coordinator's decisions about checkpoints: which are due, which continue in a new generation, and which are tried again. */
-final class RunSaves {
+public final class RunSaves {
     /**
      * What a new generation does about checkpoints.
      *
@@ -96,7 +96,8 @@ final class RunSaves {
         return timer.named() > decided && timer.named() < plan.lastStep() ? timer.named() : -1;
     }
 
-    void onPart(WorkerProtocol.PartReport part, long nowNs) {
+    /** A member has written its part of a checkpoint, or has failed to. */
+    public void onPart(WorkerProtocol.PartReport part, long nowNs) {
         parts.add(part);
         long overflow = parts.overflow();
         if (overflow >= 0) {
@@ -133,7 +134,8 @@ final class RunSaves {
         }
     }
 
-    void onFailed(long step, Reason why, long nowNs) {
+    /** A checkpoint could not be written: training continues, and it is tried again. */
+    public void onFailed(long step, Reason why, long nowNs) {
         port.event(RunNotice.of(Type.CHECKPOINT_FAILED, generation(), "", step, why));
         failures++;
         retry.failed(step, why, plan != null && step >= plan.lastStep(), nowNs);
@@ -148,7 +150,7 @@ final class RunSaves {
     }
 
     /** The files are done with a checkpoint and can take the next one. */
-    void onStored(long step, long nowNs) {
+    public void onStored(long step, long nowNs) {
         if (parts.isOpen(step)) {
             // a newer generation may have started to save the same step again
             port.abandonSave(step);

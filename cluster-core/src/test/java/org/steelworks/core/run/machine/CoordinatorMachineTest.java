@@ -400,8 +400,10 @@ class CoordinatorMachineTest {
         long named = Long.parseLong(effects.said.get(effects.said.size() - 1).substring("save ".length()));
         assertThat(named).isGreaterThan(10);
 
-        machine.onPart(
-                new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, named, named, "f", 1, List.of()), nowNs);
+        machine.saves()
+                .onPart(
+                        new WorkerProtocol.Saved(new RunId("r"), members.get(0), 1, named, named, "f", 1, List.of()),
+                        nowNs);
         assertThat(effects.said).contains("part of " + named + ", timed");
         assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
         assertThat(machine.number()).isOne();
@@ -429,7 +431,7 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects later = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 0, 0);
-        successor.recover(plan, false, false);
+        successor.takeover().recover(plan, false, false);
 
         successor.onRegistered(member(2, 1), 0, nowNs);
         assertThat(successor.phase()).isEqualTo(Phase.WAITING);
@@ -548,8 +550,8 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects later = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 7, 0);
-        successor.recover(plan, false, false);
-        successor.data(new DataPlace(7, 2), false);
+        successor.takeover().recover(plan, false, false);
+        successor.takeover().data(new DataPlace(7, 2), false);
         members.forEach(member -> successor.onRegistered(member, 0, nowNs));
         successor.onStopReport(members.get(0), 1, at(7, 1), nowNs);
         successor.onStopReport(members.get(1), 1, at(8, 1), nowNs);
@@ -560,7 +562,7 @@ class CoordinatorMachineTest {
 
         Effects other = new Effects();
         CoordinatorMachine elsewhere = new CoordinatorMachine(settings(2), other, 7, 0);
-        elsewhere.data(new DataPlace(5, 40), true);
+        elsewhere.takeover().data(new DataPlace(5, 40), true);
         members.forEach(member -> elsewhere.onRegistered(member, 0, nowNs));
         members.forEach(member -> elsewhere.onStopReport(member, 0, at(8, 0), nowNs));
         assertThat(other.journalled.base().step())
@@ -575,8 +577,8 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects later = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 5, 0);
-        successor.recover(plan, false, true);
-        successor.data(DataPlace.NONE, false);
+        successor.takeover().recover(plan, false, true);
+        successor.takeover().data(DataPlace.NONE, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
         members.forEach(member -> successor.onStopReport(member, 1, at(7, 1), nowNs));
@@ -592,7 +594,7 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects later = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), later, 5, 4);
-        successor.recover(plan, false, false);
+        successor.takeover().recover(plan, false, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
 
@@ -777,7 +779,7 @@ class CoordinatorMachineTest {
         machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
-        machine.onPublishFailed(7, Reason.plain("No space left on device"), nowNs);
+        machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
 
         for (int i = 0; i < 1000 && machine.phase() != Phase.ENDED; i++) {
             nowNs += SECOND / 10;
@@ -785,7 +787,7 @@ class CoordinatorMachineTest {
             if (machine.phase() == Phase.STOPPING) {
                 stopAt(7, machine.number());
                 enterLast(7, machine.number());
-                machine.onPublishFailed(7, Reason.plain("No space left on device"), nowNs);
+                machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
             }
         }
 

@@ -1,0 +1,250 @@
+package org.steelworks.core.run.machine;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.DataPlace;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.GenerationPlan.BaseValidation;
+import org.steelworks.core.generation.HolderPlan;
+import org.steelworks.core.generation.Machines;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.generation.RecoveryPlan;
+import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/** Plans the next generation from the answers to Stop: its members, its base, and who computes and holds what. */
+final class GenerationPlanner {
+    /** Where the next generation starts, or why there is none. */
+    sealed interface Start {}
+
+    record FromMembers(RecoveryPlan recovery) implements Start {}
+
+    record FromCheckpoint(Reason why) implements Start {}
+
+    /** Missing workers may hold recorded steps that no registered worker has. */
+    record AwaitHolders() implements Start {}
+
+    /** The run is ending, and no worker has state newer than the newest checkpoint. */
+    record AlreadySaved() implements Start {}
+
+    private final RunPlanSettings settings;
+    private final CoordinatorPort port;
+    private final Generations generations;
+    private final RunHistory history;
+    private final RunSaves saves;
+    private final StepRecorder recorder;
+    private final Membership workers;
+    private final PendingData data;
+    private final StopIntent intent;
+    private final NonFiniteTries nonFinite = new NonFiniteTries();
+    /** Why the next generation is formed. */
+    private Reason reason = ReasonCode.RUN_STARTS.of();
+
+    private List<Member> chosen = List.of();
+    /** How far leaf ranges are rotated, so that other workers compute a step that was not finite. */
+    private int rotation;
+
+    private long skipStep = -1;
+
+    GenerationPlanner(
+            RunPlanSettings settings,
+            CoordinatorPort port,
+            Generations generations,
+            RunHistory history,
+            RunSaves saves,
+            StepRecorder recorder,
+            Membership workers,
+            PendingData data,
+            StopIntent intent) {
+        this.settings = settings;
+        this.port = port;
+        this.generations = generations;
+        this.history = history;
+        this.saves = saves;
+        this.recorder = recorder;
+        this.workers = workers;
+        this.data = data;
+        this.intent = intent;
+    }
+
+    Reason reason() {
+        return reason;
+    }
+
+    void because(Reason why) {
+        reason = why;
+    }
+
+    void explain(Reason detail) {
+        reason = reason.with(detail);
+    }
+
+    boolean hasChosen(Member member) {
+        return chosen.contains(member);
+    }
+
+    /** Chooses the members and finds the newest state among them. Records decisions that only they know. */
+    Start choose(StopRound round) {
+        chosen = round.seated(
+                workers.seats(),
+                generations.plan() == null ? null : generations.plan().generation());
+        List<StopReport> answers = round.answers(chosen);
+        Decision known = generations.plan() == null ? null : generations.plan().decision();
+        RecoveryPlan recovery = RecoveryPlan.of(
+                answers,
+                known,
+                generations.plan() == null ? 0 : generations.plan().decidedIn(),
+                settings.bucketElements().length);
+        if (intent.isEnding() && recovery.step() <= history.published()) {
+            return new AlreadySaved();
+        }
+        if (!intent.isEnding()
+                && !workers.missing().isEmpty()
+                && Math.max(recovery.step(), history.published()) < history.accepted()) {
+            return new AwaitHolders();
+        }
+        // workers that return after a long absence may have state that is older than the newest checkpoint
+        boolean outdated = recovery.step() >= 0
+                && recovery.step() < history.accepted()
+                && answers.stream()
+                        .noneMatch(said ->
+                                said.decided() == recovery.step() && said.enteredIn() >= generations.journalled());
+        if (recovery.step() < 0 || outdated) {
+            return new FromCheckpoint(outdated ? ReasonCode.STEP_LOST.of(history.accepted()) : recovery.reason());
+        }
+        recorder.record(history.accept(answers, recovery.step()));
+        boolean unknown = recovery.decision() == null && !history.knows(recovery.step());
+        if (unknown || history.accepted() < recovery.step() - 1) {
+            return new FromCheckpoint(history.lost(unknown ? recovery.step() : recovery.step() - 1));
+        }
+        return new FromMembers(intent.isEnding() ? withState(recovery) : recovery);
+    }
+
+    /** Only those that have state are needed to save it: the others would copy it first. */
+    private RecoveryPlan withState(RecoveryPlan recovery) {
+        List<Member> members = new ArrayList<>();
+        List<BitSet> has = new ArrayList<>();
+        for (int i = 0; i < chosen.size(); i++) {
+            if (!recovery.has().get(i).isEmpty()) {
+                members.add(chosen.get(i));
+                has.add(recovery.has().get(i));
+            }
+        }
+        chosen = members;
+        return new RecoveryPlan(
+                recovery.step(),
+                recovery.appliedSteps(),
+                recovery.decision(),
+                recovery.decidedIn(),
+                has,
+                recovery.reason());
+    }
+
+    /** Journals a generation that starts from the state of its members. */
+    void form(FromMembers start) {
+        RecoveryPlan recovery = start.recovery();
+        Base base = new Base(recovery.step(), recovery.appliedSteps(), Base.Source.MEMBERS, "");
+        form(base, recovery, recovery.step() - 1);
+    }
+
+    /** Journals a generation that starts from a checkpoint or from the beginning. */
+    void form(Base base, Reason whyThisBase) {
+        List<BitSet> none = chosen.stream().map(m -> new BitSet()).toList();
+        explain(whyThisBase);
+        history.goOnFrom(base.step());
+        form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, none, whyThisBase), base.step());
+    }
+
+    private void form(Base base, RecoveryPlan recovery, long recordedThrough) {
+        List<BitSet> has = recovery.has();
+        if (history.accepted() < 0) {
+            history.goOnFrom(recordedThrough);
+        }
+        generations.nextNumber();
+        Machines machines = Machines.of(chosen);
+        RankPlan ranks = RankPlan.of(settings.leaves(), machines);
+        if (rotation > 0) {
+            ranks = ranks.rotated(rotation % chosen.size());
+        }
+        int replicas = intent.isEnding() ? 1 : settings.replicas();
+        HolderPlan holders = HolderPlan.of(settings.bucketElements(), machines, replicas, has);
+        Generation generation = new Generation(generations.number(), chosen, ranks.ranges(), holders.holders());
+        workers.expectSettling(recovery.lacking(generation));
+        BaseValidation validation = baseValidation(base);
+        long lastStep =
+                validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
+        RunSaves.Start saving = saves.plan(generation, base, has, lastStep);
+        data.feedMoved(false);
+        // a successor knows a place only by the number that follows the newest plan it finds
+        boolean dataComesIn = data.waits() && generations.number() == generations.journalled() + 1;
+        if (dataComesIn) {
+            data.takeEffect(Math.max(base.step(), history.handedOver()), generations.number());
+            // later steps have other samples than those that gave a non-finite result
+            nonFinite.forget();
+            skipStep = skipStep > data.place().step() ? -1 : skipStep;
+        }
+        Reason why = reason.with(ranks.reason());
+        GenerationPlan pending = new GenerationPlan(
+                generation,
+                base,
+                recovery.decision(),
+                recovery.decidedIn(),
+                GenerationPlan.sources(base, generation, has),
+                lastStep,
+                saving.snapshotBase(),
+                skipStep,
+                recordedThrough,
+                data.place(),
+                saving.since(),
+                validation,
+                why.english());
+        generations.propose(pending, why);
+        if (dataComesIn) {
+            port.placeData(data.place());
+        }
+        port.journal(pending);
+    }
+
+    /** A run that is told to end does not wait for a validation. When it resumes, a generation of its own makes that up. */
+    private BaseValidation baseValidation(Base base) {
+        if (intent.isEnding()) {
+            return BaseValidation.SKIP;
+        }
+        return recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
+    }
+
+    // ---- steps that are not finite
+
+    NonFiniteTries nonFinite() {
+        return nonFinite;
+    }
+
+    void rotate() {
+        rotation++;
+    }
+
+    /** @param step the step whose update later generations skip, or -1 for none */
+    void skip(long step) {
+        skipStep = step;
+    }
+
+    /** A change of the data that no journalled plan has yet gives later steps other samples, so none of them is skipped. */
+    void recoverData(DataPlace inForce, boolean waits) {
+        data.recover(inForce, waits, generations.number());
+        if (data.place().generation() > generations.number()
+                && skipStep > data.place().step()) {
+            skipStep = -1;
+        }
+    }
+
+    void beginChapter() {
+        skipStep = -1;
+        nonFinite.forget();
+    }
+}

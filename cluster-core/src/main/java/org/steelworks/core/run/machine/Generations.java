@@ -1,0 +1,114 @@
+package org.steelworks.core.run.machine;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.reason.Reason;
+
+/** The generation in force, the one that is being journalled, and their numbers. */
+final class Generations {
+    /** Members that have answered the plan in force with Ready. */
+    private final Set<Member> ready = new HashSet<>();
+
+    private long number;
+    private long journalled;
+    /** State from generations up to this one belongs to an earlier chapter. */
+    private long closed;
+
+    private GenerationPlan plan;
+    private GenerationPlan pending;
+    private Reason pendingReason;
+
+    /** Number of the newest generation formed or being formed. */
+    long number() {
+        return number;
+    }
+
+    /** Number of the newest generation whose plan is durable. */
+    long journalled() {
+        return journalled;
+    }
+
+    /** The plan in force, or null before the first generation. */
+    GenerationPlan plan() {
+        return plan;
+    }
+
+    List<Member> members() {
+        return plan.generation().members();
+    }
+
+    int size() {
+        return members().size();
+    }
+
+    boolean includes(Member member) {
+        return plan != null && plan.generation().indexOf(member) >= 0;
+    }
+
+    boolean pendingIncludes(Member member) {
+        return pending != null && pending.generation().indexOf(member) >= 0;
+    }
+
+    /** Whether {@code generation} is in force and no newer one has been planned. */
+    boolean isNewest(long generation) {
+        return plan != null && generation == number && plan.generation().number() == number;
+    }
+
+    /** Whether state from {@code generation} comes from another cluster or from an earlier chapter. */
+    boolean isForeign(long generation) {
+        return generation > number || (generation > 0 && generation <= closed);
+    }
+
+    void recover(GenerationPlan durable) {
+        plan = durable;
+        number = durable.generation().number();
+        journalled = number;
+    }
+
+    void closeChapter() {
+        closed = number;
+    }
+
+    long nextNumber() {
+        return ++number;
+    }
+
+    void propose(GenerationPlan next, Reason why) {
+        pending = next;
+        pendingReason = why;
+    }
+
+    void dropPending() {
+        pending = null;
+    }
+
+    /** A plan is durable. Returns whether it is the pending one. */
+    boolean onJournaled(long generation) {
+        journalled = Math.max(journalled, generation);
+        return pending != null && pending.generation().number() == generation;
+    }
+
+    /** Puts the pending plan in force, and returns why it was formed. */
+    Reason commit() {
+        plan = pending;
+        ready.clear();
+        pending = null;
+        return pendingReason;
+    }
+
+    /** Sends the plan in force to the members that have not answered it. */
+    void sendPlan(CoordinatorPort port) {
+        notReady().forEach(member -> port.plan(member, plan));
+    }
+
+    void onReady(Member member) {
+        ready.add(member);
+    }
+
+    List<Member> notReady() {
+        return members().stream().filter(member -> !ready.contains(member)).toList();
+    }
+}

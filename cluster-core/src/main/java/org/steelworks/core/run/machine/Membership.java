@@ -1,0 +1,312 @@
+package org.steelworks.core.run.machine;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.steelworks.core.generation.DataPlace;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice.Type;
+
+/** The workers of a run: which are registered, which are being drained, and which are missing but may still hold state. */
+final class Membership {
+    private final RunPlanSettings settings;
+    private final CoordinatorPort port;
+    private final Generations generations;
+    private final RunHistory history;
+    private final StopRound round;
+    private final Liveness liveness;
+    private final Notices notices;
+    private final Set<Member> registered = new TreeSet<>();
+    /** After a restart of the coordinator: members that are still in the recovered generation. */
+    private final Set<Member> residents = new HashSet<>();
+    /** Workers that are being drained and wait for a checkpoint. */
+    private final Set<Member> leaving = new TreeSet<>();
+    /** Members of the newest generation that receive state while they train. */
+    private final Set<Member> settling = new HashSet<>();
+
+    private final MissingHolders missing = new MissingHolders();
+    /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
+    private boolean awaitsHolders;
+
+    private Doubt doubt;
+
+    Membership(
+            RunPlanSettings settings,
+            CoordinatorPort port,
+            Generations generations,
+            RunHistory history,
+            StopRound round,
+            Liveness liveness,
+            Notices notices) {
+        this.settings = settings;
+        this.port = port;
+        this.generations = generations;
+        this.history = history;
+        this.round = round;
+        this.liveness = liveness;
+        this.notices = notices;
+    }
+
+    boolean contains(Member member) {
+        return registered.contains(member);
+    }
+
+    boolean isEmpty() {
+        return registered.isEmpty();
+    }
+
+    List<Member> all() {
+        return List.copyOf(registered);
+    }
+
+    int count() {
+        return registered.size();
+    }
+
+    /** The largest size of a generation. */
+    int seats() {
+        return Math.min(settings.maxWorkers(), settings.leaves());
+    }
+
+    /** Whether a registered worker could take a free seat. */
+    boolean wantsMore() {
+        return generations.size() < seats() && registered.size() > generations.size();
+    }
+
+    /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
+    boolean areEnough() {
+        return registered.size()
+                >= (generations.plan() == null ? Math.min(settings.minWorkers(), settings.leaves()) : 1);
+    }
+
+    boolean isAnyWorking() {
+        return registered.stream().anyMatch(member -> liveness.activity(member).isWork());
+    }
+
+    // ---- joining and leaving
+
+    /** Registered processes of the same worker that were started before this one. */
+    List<Member> predecessors(Member member) {
+        return registered.stream()
+                .filter(older -> older.worker().equals(member.worker()) && older.incarnation() < member.incarnation())
+                .toList();
+    }
+
+    /** Returns whether the worker is new. */
+    boolean register(Member member) {
+        if (missing.resolve(member)) {
+            awaitsHolders = false;
+        }
+        if (!registered.add(member)) {
+            liveness.heard(member);
+            return false;
+        }
+        liveness.add(member);
+        notices.about(Type.JOINED, member, ReasonCode.REGISTERED.of());
+        return true;
+    }
+
+    /** Returns whether the worker was registered. */
+    boolean lose(Member member, Reason why) {
+        if (!registered.contains(member)) {
+            return false;
+        }
+        remove(member);
+        round.forget(member);
+        residents.remove(member);
+        notices.about(Type.LOST, member, why);
+        return true;
+    }
+
+    /** A worker that is not heard may only be cut off: its own node decides whether the process has to go. */
+    void expel(Member member, Reason why) {
+        boolean keepsState = doubt == null && !liveness.allHeard(List.of(member));
+        remove(member);
+        round.forget(member);
+        notices.about(Type.EXPELLED, member, why);
+        if (keepsState) {
+            missing.add(member);
+            port.expelIfSilent(member, why);
+        } else {
+            port.expel(member, why);
+        }
+    }
+
+    private void remove(Member member) {
+        registered.remove(member);
+        liveness.remove(member);
+    }
+
+    void releaseAll(Reason why) {
+        registered.forEach(member -> port.release(member, why.english()));
+    }
+
+    // ---- stopping
+
+    void askToStop(Member member) {
+        round.asked(member);
+        port.stop(member, generations.number());
+    }
+
+    /** Takes an answer to Stop. State that was trained on other data than {@code data} counts as none. */
+    void onStopped(Member member, StopReport report, DataPlace data) {
+        if (generations.isForeign(report.enteredIn())) {
+            expel(member, ReasonCode.FOREIGN_STATE.of(report.enteredIn()));
+        } else {
+            round.answered(member, data.outdates(report) ? StopReport.empty() : report);
+        }
+    }
+
+    /** Expels workers that have not answered Stop in time, and returns whether there were any. */
+    boolean expelSilent(long waitedNs) {
+        List<Member> silent = round.silent().stream()
+                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.silenceLimitNs())
+                .toList();
+        silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000)));
+        return !silent.isEmpty();
+    }
+
+    // ---- after a restart of the coordinator
+
+    void addResident(Member member) {
+        residents.add(member);
+    }
+
+    /** Whether all members of the recovered generation are still in it. */
+    boolean areAllResident() {
+        return generations.plan() != null && residents.containsAll(generations.members());
+    }
+
+    void clearResidents() {
+        residents.clear();
+    }
+
+    /** Whether each member of the recovered plan has registered, itself or in a later life. */
+    boolean allSeen() {
+        return generations.members().stream().allMatch(member -> registered.stream()
+                .anyMatch(seen -> seen.worker().equals(member.worker()) && seen.incarnation() >= member.incarnation()));
+    }
+
+    // ---- draining
+
+    void drain(Member member) {
+        leaving.add(member);
+    }
+
+    void releaseDrained(Member member) {
+        leaving.remove(member);
+        port.release(member, ReasonCode.SLOT_GONE.of().english());
+    }
+
+    /** The checkpoint that drained workers waited for is published. */
+    void releaseAllDrained() {
+        for (Member member : leaving) {
+            if (registered.contains(member)) {
+                remove(member);
+                notices.about(Type.LOST, member, ReasonCode.SLOT_GONE.of());
+                port.release(member, ReasonCode.SLOT_GONE.of().english());
+            }
+        }
+        leaving.clear();
+    }
+
+    /** Whether every bucket has a holder that stays. Unknown, and so false, while the next generation is being journalled. */
+    boolean othersHoldAll() {
+        Generation generation = generations.plan().generation();
+        return generation.number() == generations.number()
+                && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
+                        .mapToObj(generation.members()::get)
+                        .anyMatch(holder -> registered.contains(holder)
+                                && !leaving.contains(holder)
+                                && !settling.contains(holder)));
+    }
+
+    void expectSettling(Collection<Member> lacking) {
+        settling.clear();
+        settling.addAll(lacking);
+    }
+
+    /** A member has received its state. Returns whether all members have theirs now. */
+    boolean settled(Member member) {
+        settling.remove(member);
+        return settling.isEmpty();
+    }
+
+    // ---- missing holders
+
+    MissingHolders missing() {
+        return missing;
+    }
+
+    void awaitHolders(boolean await) {
+        awaitsHolders = await;
+    }
+
+    boolean awaitsHolders() {
+        return awaitsHolders && !missing.isEmpty();
+    }
+
+    void elapsed(long ns) {
+        if (awaitsHolders && !registered.isEmpty()) {
+            missing.waited(ns, registered);
+        }
+    }
+
+    Set<WorkerId> possibleHolders() {
+        if (generations.plan() == null || missing.isEmpty() || history.accepted() <= history.published()) {
+            return Set.of();
+        }
+        Set<WorkerId> holders = new HashSet<>(missing.workers());
+        generations.members().forEach(member -> holders.add(member.worker()));
+        return holders;
+    }
+
+    Reason holderWait() {
+        return ReasonCode.AWAITS_HOLDERS.of(
+                Liveness.seconds(MissingHolders.WAIT_NS),
+                missing.workers().stream().map(WorkerId::toString).collect(Collectors.joining(", ")),
+                history.accepted());
+    }
+
+    // ---- state that is in doubt
+
+    /** Null unless replicas have differed since the last chapter began. */
+    Doubt doubt() {
+        return doubt;
+    }
+
+    /** A member has found that its replica differs from the primary's. Returns the reason for the rollback. */
+    Reason distrust(Member member, StepNotice.Differs said) {
+        Member primary = generations.members().get(said.primary());
+        long trusted = Math.max(0, said.step() - settings.weightsDigestEvery());
+        Reason why =
+                ReasonCode.WEIGHTS_DIFFER.of(member.worker(), primary.worker(), said.bucket(), said.step(), trusted);
+        notices.about(Type.DIFFERS, member, why);
+        // it may have changed between that comparison and the save of the same step
+        doubt = new Doubt(Math.max(0, trusted - 1), why, List.of(member, primary));
+        return why;
+    }
+
+    /** What the state is now is in the run's checkpoints alone; whose memory may be at fault gets another process. */
+    void letStateGo() {
+        for (Member member : List.copyOf(registered)) {
+            if (doubt.members().contains(member)) {
+                expel(member, doubt.reason());
+            } else {
+                remove(member);
+                port.release(member, doubt.reason().english());
+            }
+        }
+        doubt = null;
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.core.run.machine;
+
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice.Type;
+
+/** Writes the run's events, each with the number of the newest generation. */
+final class Notices {
+    private final CoordinatorPort port;
+    private final Generations generations;
+    private final RunHistory history;
+
+    Notices(CoordinatorPort port, Generations generations, RunHistory history) {
+        this.port = port;
+        this.generations = generations;
+        this.history = history;
+    }
+
+    void at(Type type, long step, Reason why) {
+        port.event(RunNotice.of(type, generations.number(), "", step, why));
+    }
+
+    void about(Type type, Member member, Reason why) {
+        about(type, member, history.accepted(), why);
+    }
+
+    void about(Type type, Member member, long step, Reason why) {
+        port.event(RunNotice.of(type, generations.number(), member.worker().toString(), step, why));
+    }
+
+    void recovered(long step, double seconds) {
+        port.event(new RunNotice(Type.RECOVERED, generations.number(), "", step, ReasonCode.RECOVERED.of(), seconds));
+    }
+}

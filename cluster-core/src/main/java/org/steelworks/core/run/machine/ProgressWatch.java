@@ -1,0 +1,316 @@
+package org.steelworks.core.run.machine;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.steelworks.core.generation.BlameRule;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
+import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice.Type;
+
+/**
+ * The failure detector of a generation. It follows heartbeats, decided steps and complaints, and expels members that are dead, hung or
+ * blamed by their peers. It returns the reason for a new generation, which the {@link CoordinatorMachine} then forms.
+ */
+final class ProgressWatch {
+    /** Work that decides no step is reported after this long, and then at twice this interval. */
+    private static final long REPORT_WORK_NS = 30_000_000_000L;
+
+    private final CoordinatorPort port;
+    private final Generations generations;
+    private final Membership workers;
+    private final Liveness liveness;
+    private final RunSaves saves;
+    private final LastStep last;
+    private final Notices notices;
+    private final Standstill standstill = new Standstill();
+    private final Complaints complaints = new Complaints();
+    private final RepeatedGenerations repeats = new RepeatedGenerations();
+    /** The newest heartbeat of each member of the newest generation. */
+    private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
+
+    private StragglerRule stragglers = new StragglerRule();
+    /** Last step that the newest generation is known to have decided. */
+    private long decided;
+    /** When the newest generation began or last decided a step. */
+    private long decidedNs;
+
+    private long reportWorkNs;
+    /** When the fault occurred from which the run has not recovered yet, or -1. */
+    private long lossNs = -1;
+    /** Whether a member may be at fault for why the generation changes. */
+    private boolean blaming;
+    /** Crashes of workers since the last decided step. */
+    private int crashes;
+
+    ProgressWatch(
+            CoordinatorPort port,
+            Generations generations,
+            Membership workers,
+            Liveness liveness,
+            RunSaves saves,
+            LastStep last,
+            Notices notices) {
+        this.port = port;
+        this.generations = generations;
+        this.workers = workers;
+        this.liveness = liveness;
+        this.saves = saves;
+        this.last = last;
+        this.notices = notices;
+    }
+
+    long decided() {
+        return decided;
+    }
+
+    void recover(long decidedStep) {
+        decided = decidedStep;
+    }
+
+    /** A new generation is in force. */
+    void onGeneration(Reason why, long nowNs) {
+        stragglers = new StragglerRule();
+        decided = generations.plan().base().step();
+        start(nowNs);
+        Reason repeating = repeats.formed(why);
+        if (!repeating.isEmpty()) {
+            notices.at(Type.REPEATING, decided, repeating);
+        }
+    }
+
+    /** Starts to watch the progress of the newest generation. */
+    void start(long nowNs) {
+        beats.clear();
+        standstill.generation(generations.members());
+        decidedNs = nowNs;
+        reportWorkNs = nowNs + REPORT_WORK_NS;
+    }
+
+    void onAllReady() {
+        standstill.formed();
+    }
+
+    void onGenerationEnds() {
+        complaints.clear();
+    }
+
+    void elapsed(long ns) {
+        liveness.elapsed(ns);
+        standstill.elapsed(ns);
+    }
+
+    /** The coordinator's own process was paused: that time counts against no member. */
+    void paused(long ns) {
+        complaints.heldUp(ns);
+    }
+
+    // ---- progress
+
+    void heard(Member member) {
+        liveness.heard(member);
+    }
+
+    /** Any notice is a sign of life. Heartbeats and speed reports need no further handling. */
+    void onNotice(Member member, StepNotice notice, boolean current, long nowNs) {
+        heard(member);
+        if (notice instanceof StepNotice.Heartbeat beat) {
+            onHeartbeat(member, beat, current, nowNs);
+        } else if (current && notice instanceof StepNotice.Computed computed) {
+            onComputed(member, computed);
+        }
+    }
+
+    /** @param current whether the sender has entered the newest generation; until then its node may be copying files for it */
+    private void onHeartbeat(Member member, StepNotice.Heartbeat beat, boolean current, long nowNs) {
+        Progress before = liveness.beat(member, beat.progress(), nowNs);
+        if (generations.includes(member)) {
+            standstill.beat(before, beat.progress());
+        }
+        if (current) {
+            beats.put(member, beat);
+            saves.onSavedThrough(member, beat.savedThrough(), nowNs);
+        }
+    }
+
+    private void onComputed(Member member, StepNotice.Computed computed) {
+        StragglerRule.Finding found = stragglers.said(member, computed.leavesNs(), generations.size());
+        if (found != null) {
+            notices.about(found.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), found.reason());
+        }
+    }
+
+    /** A member has decided {@code step}: faults and complaints before it are settled. */
+    void onStable(long step, long nowNs) {
+        if (step > generations.plan().base().step()) {
+            recovered(step, nowNs);
+            crashes = 0;
+        }
+        complaints.decided(step);
+    }
+
+    void stepsDecided(long through, long nowNs) {
+        liveness.stepDecided(generations.members());
+        workers.missing().clear();
+        standstill.stepsDecided(through - decided);
+        saves.stepsDecided(through - decided);
+        repeats.decided(through);
+        decided = through;
+        decidedNs = nowNs;
+        reportWorkNs = nowNs + REPORT_WORK_NS;
+    }
+
+    void reportLongWork(long nowNs) {
+        if (nowNs < reportWorkNs) {
+            return;
+        }
+        reportWorkNs = nowNs + 2 * REPORT_WORK_NS;
+        Activity busiest = saves.isPublishing() && last.isFinishedBy(generations.size())
+                ? Activity.SAVING
+                : generations.members().stream()
+                        .map(liveness::activity)
+                        .max(Comparator.naturalOrder())
+                        .orElseThrow();
+        Reason doing = busiest == Activity.IDLE ? ReasonCode.ACTIVITY_TRANSFERRING.of() : busiest.reason();
+        if (busiest.isWork() || standstill.quietNs() < Standstill.STEP_NS) {
+            Reason what = ReasonCode.WORKING.of(Liveness.seconds(nowNs - decidedNs), doing);
+            notices.at(Type.WORKING, decided, what);
+        }
+    }
+
+    // ---- faults
+
+    /** Starts to measure the time to recovery, unless an earlier fault has done so. */
+    void faultAt(long sinceNs) {
+        if (lossNs < 0) {
+            lossNs = sinceNs;
+        }
+    }
+
+    void recovered(long step, long nowNs) {
+        if (lossNs >= 0) {
+            notices.recovered(step, (nowNs - lossNs) / 1e9);
+            lossNs = -1;
+        }
+    }
+
+    /** Counts a crash, and returns how many there were since the last decided step. */
+    int crashed() {
+        return ++crashes;
+    }
+
+    void forgetCrashes() {
+        crashes = 0;
+    }
+
+    Optional<Reason> expelDeadOrHung(long nowNs) {
+        List<Member> members = generations.members();
+        List<Liveness.Verdict> verdicts =
+                liveness.verdicts(members, members.stream().allMatch(port::isLocal), nowNs);
+        if (verdicts.isEmpty()) {
+            return Optional.empty();
+        }
+        Liveness.Verdict first = verdicts.get(0);
+        faultAt(first.sinceNs());
+        verdicts.forEach(verdict -> workers.expel(verdict.member(), verdict.reason()));
+        return Optional.of(ReasonCode.WORKER_LOST.of(first.member().worker(), first.reason()));
+    }
+
+    /** Gives up a generation whose members all send heartbeats but do not become ready. */
+    Optional<Reason> checkForming() {
+        if (!standstill.formingStalls() || !liveness.allHeard(generations.members())) {
+            return Optional.empty();
+        }
+        List<Member> late = generations.notReady();
+        if (standstill.formingFailed(late.size() == generations.size())) {
+            Reason why = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.quietNs()));
+            late.forEach(member -> workers.expel(member, why));
+        }
+        return Optional.of(
+                ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()));
+    }
+
+    /** Gives up a generation whose step is late: members have complained, or all of them wait for each other. */
+    Optional<Reason> checkStep(boolean finished, long nowNs) {
+        if (complaints.due(nowNs)) {
+            return Optional.of(endLateStep());
+        }
+        if (finished || !standsStill()) {
+            return Optional.empty();
+        }
+        faultAt(nowNs - standstill.quietNs());
+        // their heartbeats say whom they wait for
+        for (Member member : generations.members()) {
+            StepNotice.Heartbeat beat = beats.get(member);
+            complain(
+                    member,
+                    new StepNotice.Overdue(
+                            generations.number(), decided + 1, beat == null ? List.of() : beat.missing()),
+                    nowNs);
+        }
+        return Optional.of(endLateStep());
+    }
+
+    /** While a member is silent, the verdict on that member comes first. */
+    private boolean standsStill() {
+        List<Member> members = generations.members();
+        return liveness.allHeard(members)
+                && standstill.stepStalls(
+                        members.stream().map(liveness::activity).toList());
+    }
+
+    /** Gives up the generation at once if all other members miss the same one. */
+    Optional<Reason> onOverdue(Member member, StepNotice.Overdue overdue, long nowNs) {
+        complain(member, overdue, nowNs);
+        return silent().isPresent() ? Optional.of(endLateStep()) : Optional.empty();
+    }
+
+    private void complain(Member member, StepNotice.Overdue overdue, long nowNs) {
+        complaints.heard(generations.plan().generation().indexOf(member), overdue, nowNs);
+        notices.about(
+                Type.OVERDUE,
+                member,
+                ReasonCode.STEP_OVERDUE.of(overdue.step()).with(ReasonCode.DATA_MISSING.of(overdue.missing())));
+    }
+
+    /** Whom all others miss: its answer to Stop would not keep it in the run, so nobody waits for that. */
+    private Optional<Member> silent() {
+        List<Member> members = generations.members();
+        return complaints.silent(members.size()).map(members::get);
+    }
+
+    private Reason endLateStep() {
+        blaming = true;
+        faultAt(complaints.sinceNs());
+        silent().ifPresent(member -> workers.expel(member, ReasonCode.FRAMES_MISSING.of(complaints.step())));
+        complaints.endRound();
+        return ReasonCode.STEP_LATE.of(complaints.step());
+    }
+
+    /** A worker that did not answer Stop explains the late step, so no other one is blamed. */
+    void dropBlame() {
+        blaming = false;
+    }
+
+    /** After a late step, expels the member that the complaints point to, if others can replace it. Returns the verdict. */
+    Reason blame(StopRound round) {
+        if (!blaming || generations.plan() == null) {
+            return Reason.NONE;
+        }
+        blaming = false;
+        Generation generation = generations.plan().generation();
+        BlameRule rule = complaints.verdict(generation.members().size());
+        Optional<Member> excluded = rule.excluded().map(generation.members()::get);
+        if (excluded.isPresent() && round.canSpare(excluded.get())) {
+            workers.expel(excluded.get(), rule.reason());
+        }
+        return rule.reason();
+    }
+}

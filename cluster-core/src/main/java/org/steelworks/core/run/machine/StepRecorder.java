@@ -1,0 +1,82 @@
+package org.steelworks.core.run.machine;
+
+import java.util.List;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.GenerationPlan.BaseValidation;
+import org.steelworks.core.generation.StableStep;
+
+/** Passes the steps that members report to the ledger, and tracks a validation that a stop has interrupted. */
+final class StepRecorder {
+    private final RunPlanSettings settings;
+    private final CoordinatorPort port;
+    private final RunHistory history;
+    private final RunSaves saves;
+    private final LastStep last;
+    /** The last recorded step if it lacks its validation, otherwise -1. */
+    private long unvalidated = -1;
+
+    StepRecorder(RunPlanSettings settings, CoordinatorPort port, RunHistory history, RunSaves saves, LastStep last) {
+        this.settings = settings;
+        this.port = port;
+        this.history = history;
+        this.saves = saves;
+        this.last = last;
+    }
+
+    void record(List<StableStep> fresh) {
+        if (!fresh.isEmpty()) {
+            fresh.forEach(step -> saves.recorded(step.step()));
+            port.record(fresh);
+        }
+    }
+
+    /** Records the plan's last step, which all members have finished. Returns false if its decision is lost. */
+    boolean recordLast(GenerationPlan plan) {
+        long step = plan.lastStep();
+        StableStep decision = last.decision(settings.bucketElements().length, settings.digestFold());
+        Double validation = last.validation();
+        if (decision != null) {
+            List<StableStep> fresh = history.accept(List.of(decision));
+            if (!fresh.isEmpty()
+                    && plan.validation() == BaseValidation.SKIP
+                    && validation != null
+                    && validation.isNaN()) {
+                unvalidated = step;
+            }
+            record(fresh);
+        } else if (!history.knows(step)) {
+            return false;
+        }
+        if (unvalidated == step && plan.validation() != BaseValidation.SKIP) {
+            unvalidated = -1;
+            if (validation != null) {
+                port.recordValidation(step, validation);
+            }
+        }
+        return true;
+    }
+
+    /** Whether all members have finished the plan's last step, and it is in the ledger and in a published checkpoint. */
+    boolean isDurable(GenerationPlan plan) {
+        return last.isFinishedBy(plan.generation().members().size())
+                && history.isRecorded(plan.lastStep())
+                && history.published() >= plan.lastStep();
+    }
+
+    /** @param step -1 for none */
+    void validationMissing(long step) {
+        unvalidated = step;
+    }
+
+    boolean lacksValidation(long step) {
+        return unvalidated == step;
+    }
+
+    /** The ledger has all steps up to {@code step}, so the members of the plan, if there is one, may forget them. */
+    void onRecorded(long step, GenerationPlan plan) {
+        history.onRecorded(step);
+        if (plan != null) {
+            plan.generation().members().forEach(member -> port.acknowledge(member, Math.min(step, history.accepted())));
+        }
+    }
+}
