@@ -2,7 +2,6 @@ package org.steelworks.core.run;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -10,12 +9,10 @@ import org.slf4j.Logger;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
-import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.id.RunId;
-import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
@@ -24,21 +21,17 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
-import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
- * One life of a run's coordinator: hands inputs to the {@link CoordinatorMachine} and does what it causes. What must be
- * durable first is collected as {@link Step}s. Owned by the coordinator's thread.
+ * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. What must be durable first is
+ * collected as {@link Step}s. Owned by the coordinator's thread.
  */
 final class RunDriver implements CoordinatorPort {
     /** A stop waits so long for the workers of the running generation, whose newest state is then saved. */
     private static final long STOP_GRACE_NS = 5_000_000_000L;
     /** The same where the node ends: its own workers offer themselves at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
-    /** If every slot refuses for so long, the run fails instead of waiting for others. */
-    private static final long REFUSED_NS = 5_000_000_000L;
-
     /** A run without workers says so after so long: forming a generation passes through that state. */
     private static final long WAITING_TOLD_NS = 2_000_000_000L;
 
@@ -50,19 +43,15 @@ final class RunDriver implements CoordinatorPort {
     private final RunPorts ports;
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
-    private final ActorRef<SlotProtocol.FromSlot> inbox;
     private final ActorContext<RunCoordinator.Command> context;
     private final Logger log;
     private final CoordinatorMachine machine;
     private final SlotTable slots = new SlotTable();
     private final List<Step> steps = new ArrayList<>();
     private final long startNs;
-    private final Strangers strangers;
-    private Chapter chapter;
-    /** Whether the files are beginning another chapter: until then nobody joins. */
-    private boolean turning;
+    private final Chapters chapters;
+    private final WorkerRoster roster;
 
-    private int limit;
     private GenerationPlan journalNext;
     private int placing;
     private long handedOver;
@@ -71,7 +60,6 @@ final class RunDriver implements CoordinatorPort {
     private boolean stopAsked;
     private boolean stopWaits;
     private boolean suspends;
-    private long refusedNs = -1;
     private long withoutWorkersNs = -1;
     private Reason filesWait = Reason.NONE;
     private Reason waitingTold = Reason.NONE;
@@ -92,16 +80,14 @@ final class RunDriver implements CoordinatorPort {
         this.ports = ports;
         this.feed = feed;
         this.parent = parent;
-        this.inbox = inbox;
         this.context = context;
         this.log = context.getLog();
         this.startNs = nowNs();
-        this.strangers = new Strangers(assignment);
-        this.chapter = ofFolder(state.chapter(), history.chapter());
-        this.limit = bounded(assignment.workers());
+        this.chapters = new Chapters(assignment, state.chapter(), history.chapter(), ports, context, steps::add);
         this.handedOver = history.recorded();
         this.durable = history.recorded();
         this.machine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());
+        this.roster = new WorkerRoster(assignment, slots, machine, chapters, inbox, this::event, log);
         this.stopAsked = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
@@ -118,26 +104,6 @@ final class RunDriver implements CoordinatorPort {
         if (!feed.reason().isEmpty()) {
             event(fed(feed.reason()));
         }
-    }
-
-    /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */
-    private Chapter ofFolder(Chapter journalled, Chapter found) {
-        boolean same = journalled.number() == found.number() && journalled.step() == found.step();
-        Chapter known = found.fingerprint() == null && same ? journalled : found;
-        if (known.fingerprint() != null && !known.equals(journalled)) {
-            steps.add(new Step(begun(known), () -> {}));
-        }
-        return known;
-    }
-
-    private RunEvent begun(Chapter known) {
-        return known.number() == 1
-                ? new RunEvent.FingerprintTaken(assignment.fence(), known.fingerprint())
-                : new RunEvent.ChapterBegun(assignment.fence(), known);
-    }
-
-    private int bounded(int workers) {
-        return Math.max(1, Math.min(workers, assignment.plan().leaves()));
     }
 
     private static long nowNs() {
@@ -181,7 +147,7 @@ final class RunDriver implements CoordinatorPort {
                 || machine.phase() == CoordinatorMachine.Phase.RUNNING;
         if (plan != null && inForce && servedNumber != plan.generation().number()) {
             servedNumber = plan.generation().number();
-            ports.generation(plan, chapter.fingerprint(), slots.peakFlops());
+            ports.generation(plan, chapters.current().fingerprint(), slots.peakFlops());
             ActorRef<RunCoordinator.Command> self = context.getSelf();
             feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
         }
@@ -248,101 +214,41 @@ final class RunDriver implements CoordinatorPort {
     // ---- inputs
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
-        for (Member member : slots.listed(present)) {
-            machine.onMissing(member, ReasonCode.SLOT_GONE.of(), nowNs());
-        }
-        strangers.listed(present);
-        claim();
+        roster.onSlots(present);
     }
 
     void onScale(int workers) {
-        int next = bounded(workers);
-        if (next != limit) {
-            log.info("run {} goes on with up to {} workers instead of {}", run, next, limit);
-            limit = next;
-            claim();
-        }
-    }
-
-    private void claim() {
-        if (result != null || turning) {
-            return;
-        }
-        long now = nowNs();
-        Set<WorkerId> holders = machine.possibleHolders();
-        // a slot names its worker only when it is claimed, so any of them may be a missing holder's
-        boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
-        for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
-            slot.tell(new SlotProtocol.Claim(assignment.setup(), inbox));
-        }
-        for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
-            Member member = slots.memberOf(slot);
-            letGo(slot, "the run goes on with fewer workers");
-            if (member != null) {
-                machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
-            }
-        }
-    }
-
-    private void letGo(ActorRef<ToSlot> slot, String why) {
-        slots.rests(slot, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why));
+        roster.onScale(workers);
     }
 
     void onTold(SlotProtocol.FromSlot message) {
-        if (message instanceof SlotProtocol.Claimed claimed) {
-            if (!slots.claimed(claimed.slot(), claimed.worker(), nowNs())) {
-                log.debug("slot {} answered but is not listed", claimed.worker());
-            }
-        } else if (message instanceof SlotProtocol.Busy busy) {
-            onBusy(busy);
-        } else if (message instanceof SlotProtocol.Leaving leaving) {
-            Member member = slots.memberOf(leaving.slot());
-            if (member != null && machine.isRegistered(member)) {
-                machine.onLeaving(member, nowNs());
-            } else {
-                leaving.slot()
-                        .tell(new SlotProtocol.Release(
-                                run, ReasonCode.SLOT_GONE.of().english()));
-            }
-        } else if (message instanceof SlotProtocol.Exited exited) {
-            slots.exited(exited.member(), nowNs());
-            if (exited.crashed()) {
-                machine.onCrashed(exited.member(), exited.reason(), nowNs());
-            } else {
-                machine.onExited(exited.member(), exited.reason(), nowNs());
-            }
-        } else if (message instanceof SlotProtocol.Heard heard && slots.held(heard.slot())) {
+        if (!(message instanceof SlotProtocol.Heard heard)) {
+            roster.onTold(message);
+        } else if (slots.held(heard.slot())) {
             onHeard(heard.slot(), heard.message());
-        }
-    }
-
-    private void onBusy(SlotProtocol.Busy busy) {
-        Member member = slots.memberOf(busy.slot());
-        slots.rests(busy.slot(), nowNs());
-        if (member != null) {
-            machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
         }
     }
 
     private void onHeard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
-            onOffered(slot, offered);
+            roster.onOffered(slot, offered, durable > 0);
         } else if (message instanceof WorkerProtocol.Refused refused
                 && refused.run().equals(run)) {
-            refuse(slot, refused.member(), refused.reason());
+            roster.refuse(slot, refused.member(), refused.reason());
         } else if (message instanceof WorkerProtocol.Unreached unreached
                 && unreached.run().equals(run)
                 && unreached.member().equals(slots.memberOf(slot))
                 && !machine.stopsInTime()) {
-            keepOut(slot, unreached.member(), unreached.reason());
+            roster.keepOut(slot, unreached.member(), unreached.reason());
         } else if (message instanceof WorkerProtocol.Stopped stopped
                 && stopped.run().equals(run)) {
             machine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
         } else if (message instanceof WorkerProtocol.Notified notice
                 && notice.run().equals(run)) {
             machine.onNotice(notice.member(), notice.notice(), nowNs());
-            goBackWhenInDoubt();
+            if (machine.doubt() != null && mayTurn()) {
+                chapters.rollBack(machine.doubt());
+            }
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
                 && servedNumber > 0) {
@@ -351,62 +257,6 @@ final class RunDriver implements CoordinatorPort {
                 && answered.run().equals(run)) {
             ports.answered(answered.prompt());
         }
-    }
-
-    private void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered) {
-        if (turning) {
-            return;
-        }
-        Optional<Reason> difference = difference(offered.fingerprint());
-        if (difference.isPresent()) {
-            strangers.refused(slot, offered.fingerprint());
-            ChapterRule.Decision decision = strangers.decide(slots.living(), nowNs());
-            refuse(slot, offered.member(), difference.get().and(decision.reason()));
-            return;
-        }
-        Member older = slots.memberOf(slot);
-        if (older != null && older.incarnation() > offered.member().incarnation()) {
-            return;
-        }
-        slots.lives(slot, offered.member(), offered.endpoint(), offered.peakFlops());
-        machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
-    }
-
-    /** Why a worker is none of the run's chapter. The first one of a run decides what its others must be. */
-    private Optional<Reason> difference(Fingerprint offered) {
-        if (chapter.fingerprint() != null) {
-            return chapter.fingerprint().mismatch(offered);
-        }
-        if (strangers.asked() && durable > 0) {
-            return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
-        }
-        chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
-        steps.add(new Step(begun(chapter), () -> {}));
-        return Optional.empty();
-    }
-
-    private void refuse(ActorRef<ToSlot> slot, Member member, Reason why) {
-        goesOnWithout(member, why);
-        slots.refused(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why.english()));
-    }
-
-    /** The run goes on without it, and asks again after a while: whoever mends a network tells nobody. */
-    private void keepOut(ActorRef<ToSlot> slot, Member member, Reason why) {
-        goesOnWithout(member, why);
-        slots.keptOut(slot, why, nowNs());
-        slot.tell(new SlotProtocol.Release(run, why.english()));
-    }
-
-    private void goesOnWithout(Member member, Reason why) {
-        machine.onExited(member, why, nowNs());
-        event(new RunNotice(
-                RunNotice.Type.EXPELLED,
-                machine.number(),
-                member.worker().toString(),
-                Math.max(0, machine.accepted()),
-                ReasonCode.REFUSED.of(why),
-                Double.NaN));
     }
 
     void onStop() {
@@ -446,35 +296,17 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onTick() {
-        claim();
+        roster.claim();
         stopWhenDue();
-        turnToStrangers();
-        failWhenAllRefuse();
+        if (machine.phase() == CoordinatorMachine.Phase.WAITING && mayTurn()) {
+            chapters.turnToStrangers(slots.living(), nowNs());
+        }
+        roster.lastingRefusals().ifPresent(refusals -> giveUp(ReasonCode.ALL_REFUSED.of(refusals)));
         machine.onTick(nowNs());
     }
 
-    private void goBackWhenInDoubt() {
-        Doubt doubt = machine.doubt();
-        if (doubt != null && !turning && result == null) {
-            turning = true;
-            context.pipeToSelf(
-                    ports.distrust(chapter, doubt.trusted(), doubt.reason().english()),
-                    (next, failure) -> failure == null
-                            ? new RunCoordinator.ChapterBegun(next, ReasonCode.STEPS_RECOMPUTED.of())
-                            : new RunCoordinator.FilesFailed("going back to a state that is not in doubt", failure));
-        }
-    }
-
-    private void turnToStrangers() {
-        boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING && result == null && !turning;
-        if (waits && strangers.decide(slots.living(), nowNs()) instanceof ChapterRule.Begin begin) {
-            turning = true;
-            context.pipeToSelf(
-                    ports.beginChapter(chapter, begin.fingerprint()),
-                    (next, failure) -> failure == null
-                            ? new RunCoordinator.ChapterBegun(next, begin.reason())
-                            : new RunCoordinator.FilesFailed("beginning a new chapter", failure));
-        }
+    private boolean mayTurn() {
+        return result == null && !chapters.isTurning();
     }
 
     /** The files are in the next chapter. Who was refused is asked again. */
@@ -482,14 +314,10 @@ final class RunDriver implements CoordinatorPort {
         if (result != null) {
             return;
         }
-        chapter = next;
-        steps.add(new Step(begun(next), () -> {
+        chapters.onBegun(next, () -> {
             rollBackTo(next.step());
-            turning = false;
             durable = next.step();
             handedOver = next.step();
-            strangers.settled();
-            strangers.clear();
             slots.pardon();
             machine.onChapter(next.step());
             event(RunNotice.of(
@@ -501,20 +329,8 @@ final class RunDriver implements CoordinatorPort {
                             next.number(),
                             next.step(),
                             Reason.plain(next.differs()).and(why))));
-            claim();
-        }));
-    }
-
-    private void failWhenAllRefuse() {
-        boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING && !turning && !strangers.mayJoin();
-        Reason refusals = waits ? slots.allRefused() : Reason.NONE;
-        if (refusals.isEmpty() || result != null) {
-            refusedNs = -1;
-        } else if (refusedNs < 0) {
-            refusedNs = nowNs();
-        } else if (nowNs() - refusedNs >= REFUSED_NS) {
-            giveUp(ReasonCode.ALL_REFUSED.of(refusals));
-        }
+            roster.claim();
+        });
     }
 
     void onRecorded(RunPorts.Outcome outcome) {
@@ -523,7 +339,7 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         RunProgress progress = ((RunPorts.Durable) outcome).progress();
-        strangers.settled();
+        chapters.strangers().settled();
         durable = Math.max(durable, progress.step());
         parent.tell(new RunUpdate.Progress(
                 progress.step(),
@@ -661,7 +477,7 @@ final class RunDriver implements CoordinatorPort {
     public void release(Member member, String reason) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
-            letGo(slot, reason);
+            roster.letGo(slot, reason);
         }
     }
 
@@ -721,13 +537,13 @@ final class RunDriver implements CoordinatorPort {
                 ports.placeData(place),
                 (effect, failure) -> failure == null
                         ? new RunCoordinator.DataPlaced(place, effect)
-                        : new RunCoordinator.FilesFailed("taking changed data in", failure));
+                        : new RunCoordinator.FilesFailed("applying the data change", failure));
     }
 
     @Override
     public void findBase() {
         context.pipeToSelf(
-                ports.findBase(chapter),
+                ports.findBase(chapters.current()),
                 (found, failure) -> failure == null
                         ? new RunCoordinator.BaseFound(found)
                         : new RunCoordinator.FilesFailed("looking for a checkpoint", failure));
@@ -758,13 +574,13 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void ended(long step, boolean completed) {
-        end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), "");
+        end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), Reason.NONE);
     }
 
     @Override
     public void failed(Reason reason) {
         long step = Math.max(0, durable);
-        end(step, false, new RunUpdate.Failed(step, reason), reason.english());
+        end(step, false, new RunUpdate.Failed(step, reason), reason);
     }
 
     /** Without a checkpoint: no worker has state, or what it has is in doubt. */
@@ -774,13 +590,12 @@ final class RunDriver implements CoordinatorPort {
         failed(reason);
     }
 
-    private void end(long step, boolean completed, RunUpdate update, String failure) {
+    private void end(long step, boolean completed, RunUpdate update, Reason failure) {
         if (result != null) {
             return;
         }
         result = update;
-        steps.add(new Step(new RunEvent.Ended(assignment.fence(), step, completed, failure), () -> {}));
-        String why = failure.isEmpty() ? "the run has ended" : "the run failed: " + failure;
-        slots.claims().forEach(slot -> letGo(slot, why));
+        steps.add(new Step(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
+        roster.close(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
     }
 }

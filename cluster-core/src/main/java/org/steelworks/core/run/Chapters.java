@@ -1,0 +1,121 @@
+package org.steelworks.core.run;
+
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.Doubt;
+
+/**
+ * The chapter that a run is in, and the change to the next one: after replicas have differed, or when only workers with another
+ * fingerprint are left. Owned by the coordinator's thread.
+ */
+final class Chapters {
+    private final RunAssignment assignment;
+    private final RunPorts ports;
+    private final ActorContext<RunCoordinator.Command> context;
+    private final Consumer<RunDriver.Step> journal;
+    private final Strangers strangers;
+    private Chapter chapter;
+    private boolean turning;
+
+    Chapters(
+            RunAssignment assignment,
+            Chapter journalled,
+            Chapter found,
+            RunPorts ports,
+            ActorContext<RunCoordinator.Command> context,
+            Consumer<RunDriver.Step> journal) {
+        this.assignment = assignment;
+        this.ports = ports;
+        this.context = context;
+        this.journal = journal;
+        this.strangers = new Strangers(assignment);
+        this.chapter = ofFolder(journalled, found);
+    }
+
+    /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */
+    private Chapter ofFolder(Chapter journalled, Chapter found) {
+        boolean same = journalled.number() == found.number() && journalled.step() == found.step();
+        Chapter known = found.fingerprint() == null && same ? journalled : found;
+        if (known.fingerprint() != null && !known.equals(journalled)) {
+            journal.accept(new RunDriver.Step(begun(known), () -> {}));
+        }
+        return known;
+    }
+
+    private RunEvent begun(Chapter known) {
+        return known.number() == 1
+                ? new RunEvent.FingerprintTaken(assignment.fence(), known.fingerprint())
+                : new RunEvent.ChapterBegun(assignment.fence(), known);
+    }
+
+    Chapter current() {
+        return chapter;
+    }
+
+    /** Whether the files are beginning another chapter: until then no worker joins. */
+    boolean isTurning() {
+        return turning;
+    }
+
+    Strangers strangers() {
+        return strangers;
+    }
+
+    /** How a worker's fingerprint differs from the chapter's. The first worker of a run sets the fingerprint. */
+    Optional<Reason> difference(Fingerprint offered, boolean hasRecordedSteps) {
+        if (chapter.fingerprint() != null) {
+            return chapter.fingerprint().mismatch(offered);
+        }
+        if (strangers.asked() && hasRecordedSteps) {
+            return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
+        }
+        chapter = new Chapter(chapter.number(), chapter.step(), offered, chapter.differs());
+        journal.accept(new RunDriver.Step(begun(chapter), () -> {}));
+        return Optional.empty();
+    }
+
+    /** Starts a chapter at the last state that is not in doubt. */
+    void rollBack(Doubt doubt) {
+        turn(
+                ports.distrust(chapter, doubt.trusted(), doubt.reason().english()),
+                ReasonCode.STEPS_RECOMPUTED.of(),
+                "rolling back to a trusted checkpoint");
+    }
+
+    /**
+     * Starts a chapter with the refused workers if {@link ChapterRule} allows it.
+     *
+     * @param own workers that have the current fingerprint
+     */
+    void turnToStrangers(int own, long nowNs) {
+        if (strangers.decide(own, nowNs) instanceof ChapterRule.Begin begin) {
+            turn(ports.beginChapter(chapter, begin.fingerprint()), begin.reason(), "beginning a new chapter");
+        }
+    }
+
+    private void turn(CompletionStage<Chapter> files, Reason why, String doing) {
+        turning = true;
+        context.pipeToSelf(
+                files,
+                (next, failure) -> failure == null
+                        ? new RunCoordinator.ChapterBegun(next, why)
+                        : new RunCoordinator.FilesFailed(doing, failure));
+    }
+
+    /** The files are in the next chapter. Journals it, and runs {@code then} once that is durable. */
+    void onBegun(Chapter next, Runnable then) {
+        chapter = next;
+        journal.accept(new RunDriver.Step(begun(next), () -> {
+            turning = false;
+            strangers.settled();
+            strangers.clear();
+            then.run();
+        }));
+    }
+}

@@ -1,0 +1,207 @@
+package org.steelworks.core.run;
+
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.CoordinatorMachine;
+import org.steelworks.core.run.machine.RunNotice;
+
+/**
+ * Claims worker slots for a run, admits or refuses their workers, and tells the {@link CoordinatorMachine} who comes and goes. Owned by
+ * the coordinator's thread.
+ */
+final class WorkerRoster {
+    /** If every slot refuses for this long, the run fails instead of waiting for others. */
+    private static final long REFUSED_NS = 5_000_000_000L;
+
+    private final RunAssignment assignment;
+    private final SlotTable slots;
+    private final CoordinatorMachine machine;
+    private final Chapters chapters;
+    private final ActorRef<SlotProtocol.FromSlot> inbox;
+    private final Consumer<RunNotice> events;
+    private final Logger log;
+    private final RunId run;
+    private int limit;
+    private long refusedNs = -1;
+    private boolean closed;
+
+    WorkerRoster(
+            RunAssignment assignment,
+            SlotTable slots,
+            CoordinatorMachine machine,
+            Chapters chapters,
+            ActorRef<SlotProtocol.FromSlot> inbox,
+            Consumer<RunNotice> events,
+            Logger log) {
+        this.assignment = assignment;
+        this.slots = slots;
+        this.machine = machine;
+        this.chapters = chapters;
+        this.inbox = inbox;
+        this.events = events;
+        this.log = log;
+        this.run = assignment.setup().run();
+        this.limit = bounded(assignment.workers());
+    }
+
+    void onSlots(Set<ActorRef<ToSlot>> present) {
+        for (Member member : slots.listed(present)) {
+            machine.onMissing(member, ReasonCode.SLOT_GONE.of(), nowNs());
+        }
+        chapters.strangers().listed(present);
+        claim();
+    }
+
+    void onScale(int workers) {
+        int next = bounded(workers);
+        if (next != limit) {
+            log.info("run {} continues with up to {} workers instead of {}", run, next, limit);
+            limit = next;
+            claim();
+        }
+    }
+
+    private int bounded(int workers) {
+        return Math.max(1, Math.min(workers, assignment.plan().leaves()));
+    }
+
+    void claim() {
+        if (closed || chapters.isTurning()) {
+            return;
+        }
+        long now = nowNs();
+        Set<WorkerId> holders = machine.possibleHolders();
+        // a slot names its worker only when it is claimed, so any of them may be a missing holder's
+        boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
+        for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
+            slot.tell(new SlotProtocol.Claim(assignment.setup(), inbox));
+        }
+        for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
+            Member member = slots.memberOf(slot);
+            letGo(slot, "the run continues with fewer workers");
+            if (member != null) {
+                machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
+            }
+        }
+    }
+
+    void letGo(ActorRef<ToSlot> slot, String why) {
+        slots.rests(slot, nowNs());
+        slot.tell(new SlotProtocol.Release(run, why));
+    }
+
+    /** What a slot says about itself or its process. */
+    void onTold(SlotProtocol.FromSlot message) {
+        if (message instanceof SlotProtocol.Claimed claimed) {
+            if (!slots.claimed(claimed.slot(), claimed.worker(), nowNs())) {
+                log.debug("slot {} answered but is not listed", claimed.worker());
+            }
+        } else if (message instanceof SlotProtocol.Busy busy) {
+            onBusy(busy);
+        } else if (message instanceof SlotProtocol.Leaving leaving) {
+            Member member = slots.memberOf(leaving.slot());
+            if (member != null && machine.isRegistered(member)) {
+                machine.onLeaving(member, nowNs());
+            } else {
+                leaving.slot()
+                        .tell(new SlotProtocol.Release(
+                                run, ReasonCode.SLOT_GONE.of().english()));
+            }
+        } else if (message instanceof SlotProtocol.Exited exited) {
+            slots.exited(exited.member(), nowNs());
+            if (exited.crashed()) {
+                machine.onCrashed(exited.member(), exited.reason(), nowNs());
+            } else {
+                machine.onExited(exited.member(), exited.reason(), nowNs());
+            }
+        }
+    }
+
+    private void onBusy(SlotProtocol.Busy busy) {
+        Member member = slots.memberOf(busy.slot());
+        slots.rests(busy.slot(), nowNs());
+        if (member != null) {
+            machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
+        }
+    }
+
+    void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
+        if (chapters.isTurning()) {
+            return;
+        }
+        Optional<Reason> difference = chapters.difference(offered.fingerprint(), hasRecordedSteps);
+        if (difference.isPresent()) {
+            chapters.strangers().refused(slot, offered.fingerprint());
+            ChapterRule.Decision decision = chapters.strangers().decide(slots.living(), nowNs());
+            refuse(slot, offered.member(), difference.get().and(decision.reason()));
+            return;
+        }
+        Member older = slots.memberOf(slot);
+        if (older != null && older.incarnation() > offered.member().incarnation()) {
+            return;
+        }
+        slots.lives(slot, offered.member(), offered.endpoint(), offered.peakFlops());
+        machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
+    }
+
+    void refuse(ActorRef<ToSlot> slot, Member member, Reason why) {
+        exclude(member, why);
+        slots.refused(slot, why, nowNs());
+        slot.tell(new SlotProtocol.Release(run, why.english()));
+    }
+
+    /** Excludes an unreachable worker. Its slot is claimed again later, because a fixed network sends no signal. */
+    void keepOut(ActorRef<ToSlot> slot, Member member, Reason why) {
+        exclude(member, why);
+        slots.keptOut(slot, why, nowNs());
+        slot.tell(new SlotProtocol.Release(run, why.english()));
+    }
+
+    private void exclude(Member member, Reason why) {
+        machine.onExited(member, why, nowNs());
+        events.accept(new RunNotice(
+                RunNotice.Type.EXPELLED,
+                machine.number(),
+                member.worker().toString(),
+                Math.max(0, machine.accepted()),
+                ReasonCode.REFUSED.of(why),
+                Double.NaN));
+    }
+
+    /** The refusals, once every slot has refused the run for {@link #REFUSED_NS}. */
+    Optional<Reason> lastingRefusals() {
+        boolean waits = machine.phase() == CoordinatorMachine.Phase.WAITING
+                && !chapters.isTurning()
+                && !chapters.strangers().mayJoin();
+        Reason refusals = waits ? slots.allRefused() : Reason.NONE;
+        if (refusals.isEmpty() || closed) {
+            refusedNs = -1;
+        } else if (refusedNs < 0) {
+            refusedNs = nowNs();
+        } else if (nowNs() - refusedNs >= REFUSED_NS) {
+            return Optional.of(refusals);
+        }
+        return Optional.empty();
+    }
+
+    /** The run has ended: releases all slots and claims no more. */
+    void close(String why) {
+        closed = true;
+        slots.claims().forEach(slot -> letGo(slot, why));
+    }
+
+    private static long nowNs() {
+        return System.nanoTime();
+    }
+}

@@ -1,0 +1,255 @@
+package org.steelworks.gpu.worker;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.ExchangePlan;
+import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.Progress;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.step.StepMachine;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.reduce.BucketReducer;
+import org.steelworks.gpu.train.RootListener;
+import org.steelworks.gpu.train.RunDevice;
+
+/**
+ * Runs a step's computations on the device thread and posts their results to the {@link StepMachine} on the agent thread. Called from
+ * the agent thread only.
+ */
+final class DeviceTasks {
+    private final RunSetup setup;
+    private final DeviceThread device;
+    private final RunDevice work;
+    private final BlockMemory blocks;
+    private final StepMachine machine;
+    private final Consumer<Runnable> agent;
+    private final Consumer<StepNotice> report;
+    private final Consumer<Throwable> fatal;
+    private final List<List<Bucket>> sections;
+    private final AtomicLong computeTicket = new AtomicLong();
+    private ValidationRun validation;
+    private WeightGate weightGate;
+
+    /** Written by the device thread. */
+    private volatile Activity activity = Activity.IDLE;
+
+    DeviceTasks(
+            RunSetup setup,
+            DeviceThread device,
+            RunDevice work,
+            BlockMemory blocks,
+            StepMachine machine,
+            Consumer<Runnable> agent,
+            Consumer<StepNotice> report,
+            Consumer<Throwable> fatal) {
+        this.setup = setup;
+        this.device = device;
+        this.work = work;
+        this.blocks = blocks;
+        this.machine = machine;
+        this.agent = agent;
+        this.report = report;
+        this.fatal = fatal;
+        this.sections = work.memory().buckets().bySection(work.memory().table());
+    }
+
+    /** @param arrived how many items and parts of items have arrived so far */
+    Progress progress(long arrived) {
+        Activity now = activity;
+        if (work.pins().isWaiting()) {
+            now = Activity.SAVING;
+        } else if (weightGate != null && weightGate.isWaiting()) {
+            now = Activity.IDLE;
+        } else if (now == Activity.IDLE && validation != null) {
+            now = Activity.WAITING_FOR_DATA;
+        }
+        return new Progress(now, device.progress().done(), device.progress().cpuNs(), arrived);
+    }
+
+    private <T> T tracked(Activity doing, Callable<T> body) throws Exception {
+        DeviceProgress.advance();
+        activity = doing;
+        try {
+            return body.call();
+        } finally {
+            activity = Activity.IDLE;
+        }
+    }
+
+    private <T> void onDevice(Activity doing, String what, Callable<T> body, Consumer<T> answer) {
+        var unused = device.submit(what, () -> tracked(doing, body)).whenComplete((result, error) -> {
+            if (error == null) {
+                agent.accept(() -> answer.accept(result));
+            } else if (error instanceof RewardFailed) {
+                agent.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
+            } else if (!(error instanceof ComputeCancelled)) {
+                fatal.accept(error);
+            }
+        });
+    }
+
+    void compute(long generation, long step, LeafRange leaves, BitSet awaited) {
+        long ticket = computeTicket.incrementAndGet();
+        WeightGate gate = new WeightGate(sections, awaited);
+        weightGate = gate;
+        onDevice(
+                Activity.COMPUTING,
+                "gradients of step " + step,
+                () -> work.compute(
+                        step,
+                        leaves,
+                        leaf -> tokens(ticket, step, leaf),
+                        () -> computeTicket.get() != ticket,
+                        new RootListener() {
+                            @Override
+                            public void onRoot(LeafTree.Node root, int section) {
+                                agent.accept(() -> rootReady(generation, step, root, section));
+                            }
+
+                            @Override
+                            public void beforeForward(int section) {
+                                gate.await(section);
+                            }
+                        }),
+                done -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
+    }
+
+    void weightsArrived(int bucket) {
+        if (weightGate != null) {
+            weightGate.arrived(bucket);
+        }
+    }
+
+    /** A new generation gives up the blocks of the one before, while this thread may still be at its leaves. */
+    private int[] tokens(long ticket, long step, int leaf) {
+        int[] tokens = blocks.find(step, leaf);
+        if (computeTicket.get() != ticket) {
+            throw new ComputeCancelled("leaf " + leaf + " of step " + step);
+        }
+        if (tokens == null) {
+            throw new IllegalStateException("the tokens of step " + step + ", leaf " + leaf + " are not in memory");
+        }
+        return tokens;
+    }
+
+    private void rootReady(long generation, long step, LeafTree.Node root, int section) {
+        for (Bucket bucket : sections.get(section)) {
+            machine.onRootReady(generation, step, bucket.ordinal(), root);
+        }
+    }
+
+    void cancelCompute() {
+        computeTicket.incrementAndGet();
+        if (weightGate != null) {
+            weightGate.cancel();
+        }
+        validation = null;
+    }
+
+    /** The validation in progress, or null. */
+    ValidationRun validation() {
+        return validation;
+    }
+
+    void validate(long generation, long step, LeafRange batches, Consumer<LeafRange> askFeed) {
+        long ticket = computeTicket.incrementAndGet();
+        ValidationRun run = new ValidationRun(
+                batches,
+                setup.train().microBatch() * setup.sampleLength(),
+                askFeed,
+                (batch, tokens) -> onDevice(
+                        Activity.VALIDATING,
+                        "validation batch " + batch + " after step " + step,
+                        () -> work.validationLoss(tokens, () -> computeTicket.get() != ticket),
+                        loss -> onValidationLoss(ticket, generation, step, batch, loss)));
+        validation = run;
+        run.work(System.nanoTime());
+    }
+
+    private void onValidationLoss(long ticket, long generation, long step, int batch, double loss) {
+        if (computeTicket.get() == ticket) {
+            validation.done(batch, System.nanoTime());
+            if (validation.ended()) {
+                validation = null;
+            }
+            machine.onValidated(generation, step, batch, loss, System.nanoTime());
+        }
+    }
+
+    void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> roots) {
+        int me = machine.index();
+        onDevice(
+                Activity.UPDATING,
+                "reduce bucket " + bucket,
+                () -> work.reduce(bucket, roots, me),
+                (Optional<BucketReducer.Reduced> result) -> result.ifPresentOrElse(
+                        reduced -> machine.onReduced(
+                                generation, step, bucket, reduced.square(), reduced.digest(), System.nanoTime()),
+                        machine::onReductionLost));
+    }
+
+    void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
+        int me = machine.index();
+        onDevice(
+                Activity.UPDATING,
+                "sum a part of bucket " + bucket,
+                () -> work.sum(bucket, sum, me),
+                (Boolean intact) -> {
+                    if (intact) {
+                        machine.onSummed(generation, step, bucket, sum.node());
+                    } else {
+                        machine.onReductionLost();
+                    }
+                });
+    }
+
+    void apply(Decision decision, int[] buckets) {
+        onDevice(
+                Activity.UPDATING,
+                "apply step " + decision.step(),
+                () -> work.apply(decision, buckets),
+                (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
+    }
+
+    void digestWeights(long generation, long step, int[] buckets) {
+        onDevice(
+                Activity.UPDATING,
+                "digest weights of step " + step,
+                () -> work.digestWeights(buckets),
+                digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
+    }
+
+    void load(long generation, Base base, List<Integer> states, List<Integer> weights) {
+        work.pins().abandon();
+        for (int bucket : states) {
+            load(base, bucket, true);
+        }
+        for (int bucket : weights) {
+            load(base, bucket, false);
+        }
+    }
+
+    private void load(Base base, int bucket, boolean state) {
+        onDevice(
+                Activity.LOADING,
+                "load bucket " + bucket,
+                () -> {
+                    work.load(base, bucket, state);
+                    return bucket;
+                },
+                done -> machine.onLoaded(done, state, System.nanoTime()));
+    }
+}

@@ -1,0 +1,294 @@
+package org.steelworks.gpu.worker;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.core.aeron.DataPlane;
+import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.aeron.PeerId;
+import org.steelworks.core.aeron.RemoteItem;
+import org.steelworks.core.aeron.SendListener;
+import org.steelworks.core.aeron.SendResult;
+import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.frame.CreditFrame;
+import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.frame.FrameKind;
+import org.steelworks.core.frame.MissingFrame;
+import org.steelworks.core.frame.PreparedFrame;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.step.Item;
+import org.steelworks.core.step.ItemKind;
+import org.steelworks.core.step.Prepared;
+import org.steelworks.core.step.StepMachine;
+import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.gpu.train.RunDevice;
+
+/** Moves gradients, weights and optimizer state between a member's memory and its peers over the data plane. Agent thread only. */
+final class PeerExchange {
+    /** State transfers that may be under way at once: bounds the memory that copies take. */
+    private static final int STATE_TRANSFERS = 8;
+
+    private static final int STATE_PARTS = 3;
+    private static final PeerId FEED = new PeerId("feed");
+
+    private final long runTag;
+    private final Member self;
+    private final DataPlane plane;
+    private final RunDevice work;
+    private final StepMachine machine;
+    private final Map<Item, ByteBuffer> arrivingState = new HashMap<>();
+    private final StateBuffers stateBuffers = new StateBuffers(STATE_TRANSFERS);
+    private final Set<PeerId> connected = new HashSet<>();
+    private int stateSends;
+    private int requests;
+
+    PeerExchange(long runTag, Member self, DataPlane plane, RunDevice work, StepMachine machine) {
+        this.runTag = runTag;
+        this.self = self;
+        this.plane = plane;
+        this.work = work;
+        this.machine = machine;
+    }
+
+    /** Drops the transfers of older generations and connects to the members and the feed of this one. */
+    void enter(Generation generation, List<Endpoint> endpoints, Endpoint feed) {
+        plane.cancelOlder(runTag, generation.number());
+        plane.accept(runTag, generation.number());
+        connect(generation, endpoints, feed);
+        arrivingState.clear();
+        stateBuffers.clear();
+    }
+
+    private void connect(Generation generation, List<Endpoint> endpoints, Endpoint feed) {
+        Set<PeerId> wanted = new HashSet<>();
+        for (int i = 0; i < endpoints.size(); i++) {
+            Member member = generation.members().get(i);
+            if (!member.equals(self)) {
+                PeerId peer = peer(member);
+                wanted.add(peer);
+                if (connected.add(peer)) {
+                    plane.connect(peer, endpoints.get(i));
+                }
+            }
+        }
+        wanted.add(FEED);
+        plane.connect(FEED, feed);
+        connected.add(FEED);
+        for (PeerId peer : Set.copyOf(connected)) {
+            if (!wanted.contains(peer)) {
+                plane.disconnect(peer);
+                connected.remove(peer);
+            }
+        }
+    }
+
+    void watch(LinkWatch links, long nowNs) {
+        links.look(plane.isReached(), plane.connected(FEED), plane.shortage(connected), nowNs);
+    }
+
+    void close() {
+        plane.leave(runTag);
+        connected.forEach(plane::disconnect);
+    }
+
+    private static PeerId peer(Member member) {
+        return new PeerId(member.toString());
+    }
+
+    private PeerId peer(int index) {
+        return peer(machine.plan().generation().members().get(index));
+    }
+
+    // ---- sending
+
+    void send(int peer, Item item) {
+        int b = item.bucket();
+        switch (item.kind()) {
+            case GRADIENT -> push(peer, item, work.roots().leaving(b, item.node()));
+            case REDUCED -> push(peer, item, work.reduced().bytes(b));
+            case WEIGHTS -> push(peer, item, work.memory().computeWeight(b));
+            case STATE -> sendState(peer, item);
+            case PREPARED -> throw new IllegalArgumentException("a Prepared item must be passed to sendPrepared");
+        }
+    }
+
+    private void push(int peer, Item item, ByteBuffer bytes) {
+        push(peer, item, bytes, SendListener.NONE);
+    }
+
+    /** What is not taken is asked for again by the peer. */
+    private void push(int peer, Item item, ByteBuffer bytes, SendListener done) {
+        FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
+        plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), done);
+    }
+
+    private void sendState(int peer, Item item) {
+        if (stateSends >= STATE_TRANSFERS) {
+            return;
+        }
+        int bucket = item.bucket();
+        ByteBuffer weight = work.memory().weight(bucket);
+        int bytes = weight.remaining();
+        ByteBuffer copy = stateBuffers.take(STATE_PARTS * bytes);
+        copy.put(0, weight, 0, bytes);
+        copy.put(bytes, work.memory().moment(bucket), 0, bytes);
+        copy.put(2 * bytes, work.memory().square(bucket), 0, bytes);
+        stateSends++;
+        FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
+        boolean[] ended = {false};
+        Runnable end = () -> {
+            if (!ended[0]) {
+                ended[0] = true;
+                stateSends--;
+                stateBuffers.give(copy);
+            }
+        };
+        var result = plane.send(peer(peer), key, copy, 0, copy.capacity(), (sent, outcome) -> end.run());
+        if (result != SendResult.SENT) {
+            end.run();
+        }
+    }
+
+    void sendPrepared(int peer, Prepared prepared) {
+        ByteBuffer bytes = FrameItems.frame(prepared).encode();
+        push(peer, Item.prepared(prepared.step()), bytes);
+    }
+
+    void ask(int peer, List<Item> missing) {
+        List<FrameKey> keys = missing.stream()
+                .map(item -> FrameItems.key(item, runTag, machine.generation(), peer))
+                .toList();
+        ByteBuffer bytes = new MissingFrame(keys).encode();
+        FrameKey key = FrameKey.missing(
+                runTag, machine.generation(), machine.decided(), machine.index(), requests++ & Integer.MAX_VALUE);
+        plane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
+    }
+
+    void askFeed(long generation, LeafRange leaves, long step) {
+        ByteBuffer bytes = new CreditFrame(leaves, step, step + 1).encode();
+        FrameKey key = FrameKey.credit(runTag, generation, step, machine.index(), requests++ & Integer.MAX_VALUE);
+        plane.send(FEED, key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
+    }
+
+    // ---- receiving
+
+    boolean concerns(FrameKey key) {
+        return key.runTag() == runTag && key.generation() == machine.generation();
+    }
+
+    /** The memory for an item from a peer, or null if it is not needed. */
+    ByteBuffer destination(FrameKey key, int totalLength) {
+        if (key.kind() == FrameKind.MISSING || key.kind() == FrameKind.PREPARED) {
+            return ByteBuffer.allocate(totalLength);
+        }
+        Item item = FrameItems.item(key);
+        int buckets = work.memory().buckets().size();
+        if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.claim(key.sender(), item)) {
+            return null;
+        }
+        return memoryOf(item, totalLength);
+    }
+
+    /** Roots are read while they are added up, reduced buckets while they are applied; all else is copied as it comes. */
+    boolean onRemote(FrameKey key, int totalLength, RemoteItem bytes, long nowNs) {
+        boolean stays = key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED;
+        if (!stays || !concerns(key)) {
+            return false;
+        }
+        Item item = FrameItems.item(key);
+        BucketPlan buckets = work.memory().buckets();
+        if (item.bucket() < 0
+                || item.bucket() >= buckets.size()
+                || totalLength != buckets.bucket(item.bucket()).length() * Float.BYTES
+                || !machine.claim(key.sender(), item)) {
+            return false;
+        }
+        if (item.kind() == ItemKind.GRADIENT) {
+            work.roots().keepRemote(item.bucket(), item.node(), bytes);
+        } else if (!work.reduced().keep(item.bucket(), bytes)) {
+            return false;
+        }
+        machine.onItem(key.sender(), item, nowNs);
+        return true;
+    }
+
+    private ByteBuffer memoryOf(Item item, int totalLength) {
+        int b = item.bucket();
+        int bytes = work.memory().buckets().bucket(b).length() * Float.BYTES;
+        if (item.kind() == ItemKind.STATE) {
+            return totalLength == STATE_PARTS * bytes ? stateDestination(item, totalLength) : null;
+        }
+        ByteBuffer memory =
+                switch (item.kind()) {
+                    case GRADIENT -> work.roots().arriving(b, item.node());
+                    case REDUCED -> work.reduced().arriving(b);
+                    case WEIGHTS -> work.memory().computeWeight(b);
+                    case STATE, PREPARED -> null;
+                };
+        return memory != null && memory.remaining() == totalLength ? memory : null;
+    }
+
+    private ByteBuffer stateDestination(Item item, int totalLength) {
+        arrivingState.keySet().removeIf(other -> other.step() < item.step());
+        if (!arrivingState.containsKey(item) && arrivingState.size() >= STATE_TRANSFERS) {
+            return null;
+        }
+        return arrivingState.computeIfAbsent(item, it -> stateBuffers.take(totalLength));
+    }
+
+    /** All bytes of an item from a peer have arrived. */
+    void complete(FrameKey key, ByteBuffer memory, long nowNs) {
+        switch (key.kind()) {
+            case PREPARED ->
+                PreparedFrame.decode(memory)
+                        .ifPresent(frame ->
+                                machine.onPrepared(key.sender(), FrameItems.prepared(key.step(), frame), nowNs));
+            case MISSING -> MissingFrame.decode(memory).ifPresent(frame -> onMissing(key.sender(), frame));
+            case STATE -> {
+                Item item = FrameItems.item(key);
+                ByteBuffer state = arrivingState.remove(item);
+                // the step may have been decided while it was on its way
+                if (state != null && machine.claim(key.sender(), item)) {
+                    placeState(item.bucket(), state);
+                    stateBuffers.give(state);
+                    machine.onItem(key.sender(), item, nowNs);
+                }
+            }
+            case GRADIENT, REDUCED, WEIGHTS -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
+            case BLOCK, CREDIT -> {}
+        }
+    }
+
+    private void onMissing(int peer, MissingFrame frame) {
+        List<Item> items = new ArrayList<>();
+        for (FrameKey key : frame.items()) {
+            Item item = FrameItems.item(key);
+            if (item != null && concerns(key)) {
+                items.add(item);
+            }
+        }
+        machine.onAsked(peer, items);
+    }
+
+    private void placeState(int bucket, ByteBuffer all) {
+        work.pins().replacing(bucket);
+        int bytes = all.capacity() / STATE_PARTS;
+        // the device may be computing with these very weights, which are there then
+        boolean computing = machine.phase() == StepMachine.Phase.STEPPING;
+        boolean narrowed = work.memory().narrowed(bucket);
+        if (narrowed || !computing) {
+            work.memory().weight(bucket).put(0, all, 0, bytes);
+        }
+        work.memory().moment(bucket).put(0, all, bytes, bytes);
+        work.memory().square(bucket).put(0, all, 2 * bytes, bytes);
+        if (narrowed && !computing) {
+            Bfloat16.narrow(work.memory().weight(bucket), work.memory().computeWeight(bucket));
+        }
+    }
+}
