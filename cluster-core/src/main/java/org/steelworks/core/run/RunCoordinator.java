@@ -154,7 +154,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                         RecoveryCompleted.instance(), state -> context.getSelf().tell(new Begin()))
                 .onSignal(PostStop.instance(), state -> closeQuietly())
                 .onSignal(Terminated.class, (state, ended) -> {
-                    throw new IllegalStateException("run " + run() + " lost its "
+                    throw new IllegalStateException("run " + run() + " lost its child actor "
                             + ended.getRef().path().name());
                 })
                 .build();

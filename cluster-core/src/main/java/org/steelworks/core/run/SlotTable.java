@@ -247,7 +247,7 @@ final class SlotTable {
     Endpoint endpoint(Member member) {
         Endpoint endpoint = endpoints.get(member);
         if (endpoint == null) {
-            throw new IllegalStateException(member + " never said where it receives");
+            throw new IllegalStateException(member + " has not reported its data endpoint");
         }
         return endpoint;
     }

@@ -96,7 +96,7 @@ public final class DeviceFacts {
         try {
             return Files.readAllLines(CPU_INFO);
         } catch (IOException e) {
-            throw new UncheckedIOException(CPU_INFO + " cannot be read: the processor is part of the fingerprint", e);
+            throw new UncheckedIOException(CPU_INFO + " cannot be read: the CPU model is part of the fingerprint", e);
         }
     }
 

@@ -138,13 +138,14 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                         continue;
                     }
                     if (token < 1 || token >= length) {
-                        throw new IllegalArgumentException("row " + row + ": token " + i + " of the answer stands at "
-                                + token + " of " + length + "; check " + PROMPT + " and " + ANSWERS);
+                        throw new IllegalArgumentException(
+                                "row " + row + ": token " + i + " of the answer is at position " + token + " of "
+                                        + length + "; check " + PROMPT + " and " + ANSWERS);
                     }
                     double here = advantages[row * answer + i];
                     if (!Double.isNaN(advantage) && here != advantage) {
-                        throw new IllegalArgumentException(
-                                "row " + row + ": " + ADVANTAGES + " differ within one answer; they are one for each");
+                        throw new IllegalArgumentException("row " + row + ": " + ADVANTAGES
+                                + " differ within one answer; each answer needs a single value");
                     }
                     advantage = here;
                     int at = row * length + token - 1;
@@ -196,7 +197,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         private MicroBatch batch(long[] targets, int[] order) {
             int[] ends = ends();
             if (Arrays.stream(targets).allMatch(target -> target == MicroBatch.NOT_LEARNT)) {
-                throw new IllegalArgumentException("no token is learnt, so there is no loss");
+                throw new IllegalArgumentException("no token is a training target, so there is no loss");
             }
             return MicroBatch.of(ordered(ids(), order), ordered(targets, order), rows)
                     .padded(Arrays.stream(order).map(row -> ends[row]).toArray());
@@ -225,7 +226,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                 for (int i = end; i < length; i++) {
                     if (mask[row * length + i] != 0) {
                         throw new IllegalArgumentException("tensor " + MASK + ", row " + row + ": token " + i
-                                + " stands behind padding; rows are padded on the right");
+                                + " comes after padding; rows are padded on the right");
                     }
                 }
                 ends[row] = end;

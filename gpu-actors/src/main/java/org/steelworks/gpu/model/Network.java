@@ -45,7 +45,7 @@ final class Network implements AutoCloseable {
 
     DeviceVectors bind(FlatVectors vectors) {
         if (!vectors.table().vectors().equals(table.vectors())) {
-            throw new IllegalArgumentException("the flat vectors are of another model than the decoder");
+            throw new IllegalArgumentException("the flat vectors and the decoder belong to different models");
         }
         return DeviceVectors.of(library, vectors);
     }

@@ -214,8 +214,8 @@ public final class SteelDecoder implements AutoCloseable {
     public void copy(KvCache from, KvCache to, int end) {
         int first = to.length();
         if (end < first || end > from.length() || end > to.capacity()) {
-            throw new IllegalArgumentException("a cache of " + to.capacity() + " positions that holds " + first
-                    + " cannot take those before " + end + " of one that holds " + from.length());
+            throw new IllegalArgumentException("a KV cache of " + to.capacity() + " positions that holds " + first
+                    + " cannot copy the positions before " + end + " from a cache that holds " + from.length());
         }
         List<DeviceTensor> tensors = new ArrayList<>();
         for (KvCache cache : List.of(from, to)) {

@@ -42,7 +42,7 @@ public final class GradientMean {
     /** @param divisor number of leaves */
     public GradientMean(int divisor) {
         if (ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN) {
-            throw new UnsupportedOperationException("gradients are little-endian, this processor is not");
+            throw new UnsupportedOperationException("gradients are little-endian, but this CPU is not");
         }
         this.divisor = divisor;
         this.factor = Integer.bitCount(divisor) == 1 ? 1f / divisor : 0;

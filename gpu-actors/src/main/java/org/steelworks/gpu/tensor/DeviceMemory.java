@@ -40,14 +40,14 @@ public final class DeviceMemory implements AutoCloseable {
         }
         if (!engine.hasCapability(StandardCapabilities.CUDA)) {
             throw new DeviceMissingException("device cuda: libtorch " + engine.getVersion()
-                    + " of this process is built for the processor alone; give it one for CUDA (steel doctor says how),"
-                    + " or compute on cpu");
+                    + " in this process is a CPU-only build. Install a CUDA build (steel doctor says how),"
+                    + " or use device cpu");
         }
         if (engine.getGpuCount() == 0) {
             throw new DeviceMissingException(
                     "device cuda: this process sees no NVIDIA device (CUDA_VISIBLE_DEVICES is \""
                             + System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "")
-                            + "\"); nvidia-smi should list one, or compute on cpu");
+                            + "\"); nvidia-smi should list one. Otherwise use device cpu");
         }
         return new DeviceMemory(placement, (PtNDManager) engine.newBaseManager(Device.gpu(0)));
     }
@@ -153,7 +153,8 @@ public final class DeviceMemory implements AutoCloseable {
             case I64 -> DataType.INT64;
             case I32 -> DataType.INT32;
             case BF16 ->
-                throw new IllegalArgumentException("bf16 does not cross this border: a kernel makes it of words");
+                throw new IllegalArgumentException(
+                        "bf16 tensors cannot be transferred directly: a kernel must build them from integer words");
         };
     }
 }

@@ -24,7 +24,7 @@ public final class DeviceTensor implements AutoCloseable {
     /** DJL's handle, for the kernel package. */
     public PtNDArray array() {
         if (closed) {
-            throw new IllegalStateException("this tensor is closed: it was used after its owner gave it back");
+            throw new IllegalStateException("this tensor is closed: it was used after its owner released it");
         }
         return array;
     }

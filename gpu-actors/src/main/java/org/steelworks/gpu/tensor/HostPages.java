@@ -49,7 +49,7 @@ public final class HostPages implements AutoCloseable {
             if (result == SUCCESS) {
                 locked.add(buffer);
             } else {
-                warn("CUDA's driver refuses with error " + result);
+                warn("the CUDA driver returned error " + result);
             }
         } catch (UnsatisfiedLinkError e) {
             // its other lines list the class path
@@ -94,7 +94,7 @@ public final class HostPages implements AutoCloseable {
 
     private void warn(String why) {
         if (!warned) {
-            LOG.warn("memory cannot be locked for the device, copies will be slow: {}; see ulimit -l", why);
+            LOG.warn("host memory cannot be pinned for the GPU, so copies will be slow: {}; see ulimit -l", why);
             warned = true;
         }
     }
@@ -112,7 +112,7 @@ public final class HostPages implements AutoCloseable {
         for (ByteBuffer buffer : locked) {
             int result = driver("cuMemHostUnregister").invokeInt(new Object[] {address(buffer)});
             if (result != SUCCESS) {
-                LOG.warn("CUDA's driver does not unlock memory: error {}", result);
+                LOG.warn("the CUDA driver failed to unpin memory: error {}", result);
             }
         }
         locked.clear();

@@ -49,7 +49,7 @@ import org.steelworks.gpu.tensor.Placement;
 
 /** All that the device does in one run, step by step; every method but the accessors is for the device thread. */
 public final class RunDevice implements AutoCloseable {
-    /** Share of the state that snapshots may copy before updates wait for the disk (architecture: 5 %). */
+    /** Fraction of the state that a snapshot may keep as copies. Beyond that, optimizer updates wait for the disk. */
     private static final double SNAPSHOT_POOL = 0.05;
 
     private final RunMemory memory;
@@ -239,8 +239,7 @@ public final class RunDevice implements AutoCloseable {
             try {
                 reference.load(source, memory.buckets());
             } catch (IOException e) {
-                throw new UncheckedIOException(
-                        "the model that the run began with cannot be read: " + e.getMessage(), e);
+                throw new UncheckedIOException("the run's initial model cannot be read: " + e.getMessage(), e);
             }
         }
     }

@@ -64,7 +64,7 @@ public final class TrainStep {
         Decision decision =
                 outcomes.decide(step, appliedBefore, false, List.of(whole)).decision();
         if (!device.apply(decision, buckets).isEmpty()) {
-            throw new IllegalStateException("step " + step + " lost a gradient of its own");
+            throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }
         boolean due = step % science.weightsDigestEvery() == 0;
         return due ? decision.withWeightsDigest(science.digestFold().apply(device.digestWeights(buckets))) : decision;

@@ -39,7 +39,7 @@ class PlacementTest {
     void shouldSayWhatLibtorchLacks() {
         assertThatThrownBy(() -> OnDevice.run(Placement.CUDA, library -> {}))
                 .isInstanceOf(DeviceMissingException.class)
-                .hasMessageContaining("built for the processor alone")
+                .hasMessageContaining("is a CPU-only build")
                 .hasMessageContaining("steel doctor");
     }
 

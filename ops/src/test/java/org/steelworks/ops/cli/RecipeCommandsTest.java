@@ -180,7 +180,7 @@ class RecipeCommandsTest {
                 .isBetween(parameters * 2, parameters * 4);
         assertThat(plan.path("device_memory_per_worker").path("activations").asLong())
                 .isPositive();
-        assertThat(plan.path("pace_unknown").asText()).contains("built for the processor alone");
+        assertThat(plan.path("pace_unknown").asText()).contains("is a CPU-only build");
         assertThat(CliRun.of("plan", recipe, "--set", "train.device=cuda").out())
                 .contains("memory of its device", "unknown here: device cuda");
     }

@@ -84,9 +84,7 @@ class LogitsCommandTest {
         CliRun cuda = CliRun.of(
                 "logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out, "--device", "cuda");
         assertThat(cuda.exitCode()).isEqualTo(1);
-        assertThat(cuda.err())
-                .contains("built for the processor alone", "steel doctor")
-                .doesNotContain("unexpected");
+        assertThat(cuda.err()).contains("is a CPU-only build", "steel doctor").doesNotContain("unexpected");
 
         CliRun other = CliRun.of(
                 "logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out, "--device", "tpu");
