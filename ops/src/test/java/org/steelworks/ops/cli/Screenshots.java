@@ -1,0 +1,153 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.BoundingBox;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.browser.TestBrowser;
+
+/**
+ * Writes the pictures in docs/images. It trains the tutorial's model on the decision records with two workers, and kills one of
+ * them. The class runs only when it is named, as tools/make_screenshots.sh does.
+ */
+@Timeout(900)
+class Screenshots {
+    private static final Path DOCS = Path.of("../docs").toAbsolutePath().normalize();
+    private static final int WIDTH = 1280;
+    private static final int MARGIN = 12;
+    private static final int KILL_STEP = 50;
+    private static final String JOB = "pretrain-0001";
+    private static final String VICTIM = "node-1/w1";
+
+    /** Shows paths relative to the temporary folder, also after the page has updated itself. */
+    private static final String SHORTEN_PATHS =
+            """
+            prefix => {
+              const shorten = () => {
+                const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+                while (texts.nextNode()) {
+                  const text = texts.currentNode;
+                  if (text.data.includes(prefix)) text.data = text.data.replaceAll(prefix, '');
+                }
+              };
+              new MutationObserver(shorten).observe(document.body, {childList: true, subtree: true});
+              shorten();
+            }
+            """;
+
+    @TempDir
+    private Path folder;
+
+    private String url;
+
+    @Test
+    void shouldShowARunThatSurvivesAKill() throws Exception {
+        Path recipe = prepareData();
+        try (TestBrowser browser = new TestBrowser()) {
+            int port = FreePort.find();
+            url = "http://127.0.0.1:" + port;
+            Process node = SteelProcess.start(
+                    folder.resolve("up.log"),
+                    List.of("-XX:TieredStopAtLevel=1"),
+                    List.of("up", "--dir", folder.resolve("cluster"), "--workers", 2, "--port", port, "--no-save"));
+            try {
+                await(
+                        "the cluster",
+                        () -> Files.exists(token()) && remote("status").exitCode() == 0);
+                succeeds(remote(
+                        "submit",
+                        recipe,
+                        "--name=tiny-model",
+                        "--set=train.steps=1000",
+                        "--set=cluster.workers.min=2"));
+                awaitStep(KILL_STEP);
+                long generation = job().path("generation").asLong();
+                // The drill's exit code also judges the recovery time, which depends on the machine's load.
+                CliRun drill = remote("drill", "kill", VICTIM, "--yes", VICTIM);
+                assertThat(drill.out()).as(drill.err()).contains("observed");
+                await("a new generation", () -> job().path("generation").asLong() > generation);
+                awaitStep(job().path("step").asLong() + KILL_STEP);
+                assertThat(job().path("lost_steps").asLong()).isZero();
+                photograph(browser.visit("en-US", WIDTH, 1600).page());
+            } finally {
+                SteelProcess.kill(node);
+            }
+        }
+    }
+
+    private Path prepareData() throws IOException {
+        Path clean = folder.resolve("clean");
+        Path tokenizer = folder.resolve("tokenizer");
+        Path text = DOCS.resolve("internals/decisions");
+        succeeds(CliRun.of("prepare", "--in", text, "--recipe", "steel-text-corrected", "--out", clean));
+        succeeds(CliRun.of("tokenizer", "train", "--in", clean, "--vocab-size", 512, "--out", tokenizer));
+        succeeds(CliRun.of(
+                "pack", "--in", clean, "--tokenizer", tokenizer, "--block", 65, "--out", folder.resolve("shards")));
+        Files.copy(DOCS.resolve("examples/tutorial.json"), folder.resolve("tutorial.json"));
+        return Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
+    }
+
+    private void photograph(Page page) throws IOException {
+        page.navigate(url + "/ui/login");
+        page.fill("#token", Files.readString(token()).strip());
+        page.click("button[type=submit]");
+        page.waitForURL(url + "/");
+        page.navigate(url + "/ui/runs/" + JOB);
+        save(page, "run.png", "#chart-loss");
+        page.navigate(url + "/");
+        save(page, "overview.png", "#workers");
+    }
+
+    /** Saves the page from its top to the end of an element. */
+    private void save(Page page, String name, String lastElement) {
+        page.waitForSelector("#link.on");
+        page.evaluate(SHORTEN_PATHS, folder + "/");
+        assertThat(page.innerText("body")).doesNotContain(folder.toString());
+        BoundingBox last = page.locator(lastElement).boundingBox();
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(DOCS.resolve("images").resolve(name))
+                .setClip(0, 0, WIDTH, last.y + last.height + MARGIN));
+    }
+
+    private void awaitStep(long step) {
+        await("step " + step, () -> job().path("step").asLong() >= step);
+    }
+
+    private JsonNode job() throws IOException {
+        return new ObjectMapper().readTree(succeeds(remote("job", JOB, "--json")));
+    }
+
+    private Path token() {
+        return folder.resolve("cluster/node/token");
+    }
+
+    private CliRun remote(Object... arguments) {
+        return CliRun.of(Stream.concat(Stream.of(arguments), Stream.of("--cluster", url, "--token-file", token()))
+                .toArray());
+    }
+
+    private static String succeeds(CliRun run) {
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .pollInterval(Duration.ofSeconds(1))
+                .atMost(Duration.ofMinutes(3))
+                .until(condition);
+    }
+}
