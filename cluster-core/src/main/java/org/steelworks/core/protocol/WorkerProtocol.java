@@ -69,6 +69,11 @@ public final class WorkerProtocol {
      */
     public record Counted(long pid, long staleFrames, long nativeArrays) implements FromWorker {}
 
+    /** A message of a process that takes part in a run. */
+    public sealed interface FromMember extends FromWorker {
+        Member member();
+    }
+
     /**
      * It offers itself to the run; said again until a generation names it.
      *
@@ -77,31 +82,29 @@ public final class WorkerProtocol {
      */
     public record Offered(
             RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops)
-            implements FromWorker {}
+            implements FromMember {}
 
     /** Answer to a repeated EnterRun while the worker is still allocating the run's memory. Its node alone reads it. */
-    public record Opening(Member member, Progress progress) implements FromWorker {}
+    public record Opening(Member member, Progress progress) implements FromMember {}
 
     /** It cannot take part. */
-    public record Refused(RunId run, Member member, Reason reason) implements FromWorker {}
+    public record Refused(RunId run, Member member, Reason reason) implements FromMember {}
 
     /**
      * The control link works, and its data plane does not: it cannot take part until that is mended. Ahead of Stopped it is said after a
      * short wait already, and counts only where the generation ends because somebody was late.
      */
-    public record Unreached(RunId run, Member member, Reason reason) implements FromWorker {}
+    public record Unreached(RunId run, Member member, Reason reason) implements FromMember {}
 
     /** Answer to Stop. */
-    public record Stopped(RunId run, Member member, long number, StopReport report) implements FromWorker {}
+    public record Stopped(RunId run, Member member, long number, StopReport report) implements FromMember {}
 
     /** A notice of its step machine. */
-    public record Notified(RunId run, Member member, StepNotice notice) implements FromWorker {}
+    public record Notified(RunId run, Member member, StepNotice notice) implements FromMember {}
 
     /** The outcome of writing a member's part of a checkpoint. */
-    public sealed interface PartReport extends FromWorker {
+    public sealed interface PartReport extends FromMember {
         RunId run();
-
-        Member member();
 
         /** The generation in which the write started. */
         long generation();
@@ -126,7 +129,7 @@ public final class WorkerProtocol {
     }
 
     /** Answers that the run's model wrote, for people: nothing waits for them, and what is lost stays lost. */
-    public record Answered(RunId run, Member member, AnsweredPrompt prompt) implements FromWorker {}
+    public record Answered(RunId run, Member member, AnsweredPrompt prompt) implements FromMember {}
 
     /** It could not save its part. */
     public record SaveFailed(RunId run, Member member, long generation, long step, String reason)

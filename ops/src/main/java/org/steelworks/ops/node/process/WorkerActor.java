@@ -4,9 +4,6 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -89,7 +86,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private record EnterAgain() implements Command {}
 
-    private record Fetched(Base base, Throwable failure) implements Command {}
+    private record Fetched(Throwable failure) implements Command {}
 
     private record Sent(WorkerProtocol.Saved part, Throwable failure) implements Command {}
 
@@ -105,6 +102,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final WorkerStreams streams;
     private final KeptWorkers kept;
     private final RunCopies copies;
+    private final SlotTransfers transfers;
     private final WorkerId worker;
     private final RestartSchedule schedule;
     private final Clock clock;
@@ -130,7 +128,6 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private Instant lastProgress;
     private boolean offered;
-    private boolean fetching;
     private long generation;
     private long step;
     /** Given up: a process that runs is a try, of which nobody hears before it is up. */
@@ -141,9 +138,6 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private long enteredNs;
 
     private Progress opening = Progress.NONE;
-    /** Steps whose checkpoint parts are on their way to the coordinator's machine. */
-    private final List<Long> sending = new ArrayList<>();
-
     private long staleFrames;
     private long nativeArrays;
 
@@ -180,6 +174,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.kept = kept;
         this.copies = copies;
         this.worker = new WorkerId(settings.node(), slot);
+        this.transfers = new SlotTransfers(worker, copies);
         this.drained = drained;
         this.schedule = schedule;
         this.clock = clock;
@@ -452,7 +447,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             onCounted(counted);
             return this;
         }
-        Member member = memberOf(said.message());
+        Member member = said.message() instanceof WorkerProtocol.FromMember from ? from.member() : null;
         if (process == null || member == null || member.incarnation() != process.incarnation()) {
             getContext()
                     .getLog()
@@ -475,47 +470,22 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             linkTrouble = unreached.reason();
         }
         if (said.message() instanceof WorkerProtocol.Saved part && claim.isFromElsewhere()) {
-            sending.add(part.step());
-            getContext().pipeToSelf(copies.send(part), (done, failure) -> new Sent(part, failure));
+            getContext().pipeToSelf(transfers.send(part), (done, failure) -> new Sent(part, failure));
         } else if (said.message() instanceof WorkerProtocol.Notified told
                 && told.notice() instanceof StepNotice.Heartbeat beat) {
-            claim.heard(new WorkerProtocol.Notified(told.run(), member, withCopies(beat)));
+            claim.heard(new WorkerProtocol.Notified(told.run(), member, transfers.addTo(beat)));
         } else {
             claim.heard(said.message());
         }
         return this;
     }
 
-    /** Adds to a heartbeat what this node does for the process: fetching its files and sending its checkpoint parts. */
-    private StepNotice.Heartbeat withCopies(StepNotice.Heartbeat beat) {
-        Progress progress = fetching ? beat.progress().plusReceived(copies.fetched()) : beat.progress();
-        long savedThrough = beat.savedThrough();
-        if (!sending.isEmpty()) {
-            savedThrough = Math.min(savedThrough, Collections.min(sending) - 1);
-        }
-        return new StepNotice.Heartbeat(beat.generation(), progress, savedThrough, beat.missing());
-    }
-
     private Behavior<Command> onSent(Sent sent) {
-        WorkerProtocol.Saved part = sent.part();
-        sending.remove(Long.valueOf(part.step()));
-        if (claim.serves(part.run())) {
-            claim.heard(
-                    sent.failure() == null
-                            ? part
-                            : new WorkerProtocol.SaveFailed(
-                                    part.run(),
-                                    part.member(),
-                                    part.generation(),
-                                    part.step(),
-                                    "its part was not copied to the run's checkpoints: " + why(sent.failure())));
+        WorkerProtocol.PartReport report = transfers.sent(sent.part(), sent.failure());
+        if (claim.serves(sent.part().run())) {
+            claim.heard(report);
         }
         return this;
-    }
-
-    private static String why(Throwable failure) {
-        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
     }
 
     private void onUp(WorkerProtocol.Up now) {
@@ -542,27 +512,6 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             nativeArrays = counted.nativeArrays();
             changed();
         }
-    }
-
-    private static Member memberOf(WorkerProtocol.FromWorker message) {
-        if (message instanceof WorkerProtocol.Offered offered) {
-            return offered.member();
-        } else if (message instanceof WorkerProtocol.Opening still) {
-            return still.member();
-        } else if (message instanceof WorkerProtocol.Refused refused) {
-            return refused.member();
-        } else if (message instanceof WorkerProtocol.Unreached unreached) {
-            return unreached.member();
-        } else if (message instanceof WorkerProtocol.Stopped stopped) {
-            return stopped.member();
-        } else if (message instanceof WorkerProtocol.Notified told) {
-            return told.member();
-        } else if (message instanceof WorkerProtocol.PartReport part) {
-            return part.member();
-        } else if (message instanceof WorkerProtocol.Answered answered) {
-            return answered.member();
-        }
-        return null;
     }
 
     // ---- what coordinators say
@@ -616,7 +565,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         }
     }
 
-    /** A plan whose files are not here yet is passed over: it is sent again until it is answered. */
+    /** A plan whose files are not here yet is skipped: it is sent again until it is answered. */
     private boolean hasFiles(WorkerProtocol.ToWorker message) {
         if (!(message instanceof WorkerProtocol.Enter enter) || !claim.isFromElsewhere()) {
             return true;
@@ -625,23 +574,14 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         if (copies.has(claim.setup(), base)) {
             return true;
         }
-        if (!fetching) {
-            fetching = true;
-            getContext().pipeToSelf(copies.fetch(claim.setup(), base), (done, failure) -> new Fetched(base, failure));
+        if (!transfers.isFetching()) {
+            getContext().pipeToSelf(transfers.fetch(claim.setup(), base), (done, failure) -> new Fetched(failure));
         }
         return false;
     }
 
     private Behavior<Command> onFetched(Fetched fetched) {
-        fetching = false;
-        if (fetched.failure() != null) {
-            getContext()
-                    .getLog()
-                    .warn(
-                            "worker {}: the files that its run starts from cannot be copied: {}",
-                            worker,
-                            why(fetched.failure()));
-        }
+        transfers.fetched(fetched.failure());
         return this;
     }
 

@@ -1,0 +1,92 @@
+package org.steelworks.ops.node.process;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Progress;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.ops.jobs.copy.RunCopies;
+
+/**
+ * The file transfers that a node makes for one worker whose run is coordinated on another machine: fetching the state to start
+ * from, and sending checkpoint parts. Used on the thread of the slot's actor.
+ */
+final class SlotTransfers {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotTransfers.class);
+
+    private final WorkerId worker;
+    private final RunCopies copies;
+    /** Steps whose checkpoint parts are on their way to the coordinator's machine. */
+    private final List<Long> sending = new ArrayList<>();
+
+    private boolean fetching;
+
+    SlotTransfers(WorkerId worker, RunCopies copies) {
+        this.worker = worker;
+        this.copies = copies;
+    }
+
+    boolean isFetching() {
+        return fetching;
+    }
+
+    /** Call {@link #fetched} when the result completes. */
+    CompletionStage<Done> fetch(RunSetup setup, Base base) {
+        fetching = true;
+        return copies.fetch(setup, base);
+    }
+
+    /** @param failure null after a success */
+    void fetched(Throwable failure) {
+        fetching = false;
+        if (failure != null) {
+            LOG.warn("worker {}: the files that its run starts from cannot be copied: {}", worker, why(failure));
+        }
+    }
+
+    /** Call {@link #sent} when the result completes. */
+    CompletionStage<Done> send(WorkerProtocol.Saved part) {
+        sending.add(part.step());
+        return copies.send(part);
+    }
+
+    /**
+     * The report for the coordinator.
+     *
+     * @param failure null after a success
+     */
+    WorkerProtocol.PartReport sent(WorkerProtocol.Saved part, Throwable failure) {
+        sending.remove(Long.valueOf(part.step()));
+        return failure == null
+                ? part
+                : new WorkerProtocol.SaveFailed(
+                        part.run(),
+                        part.member(),
+                        part.generation(),
+                        part.step(),
+                        "its part was not copied to the run's checkpoints: " + why(failure));
+    }
+
+    /** A fetch counts as the worker's progress, and a part counts as saved only once it has arrived. */
+    StepNotice.Heartbeat addTo(StepNotice.Heartbeat beat) {
+        Progress progress = fetching ? beat.progress().plusReceived(copies.fetched()) : beat.progress();
+        long savedThrough = beat.savedThrough();
+        if (!sending.isEmpty()) {
+            savedThrough = Math.min(savedThrough, Collections.min(sending) - 1);
+        }
+        return new StepNotice.Heartbeat(beat.generation(), progress, savedThrough, beat.missing());
+    }
+
+    private static String why(Throwable failure) {
+        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+    }
+}
