@@ -89,8 +89,8 @@ class SteelMainTest {
         CliRun plain = CliRun.of("checkpoint", "ls", "/nowhere");
         assertThat(plain.exitCode()).isEqualTo(4);
         assertThat(plain.err())
-                .isEqualTo("steel: /nowhere: there is no such folder; give a run's folder or one with"
-                        + " checkpoints" + System.lineSeparator());
+                .isEqualTo("steel: /nowhere: there is no such folder; give a run's folder or one with" + " checkpoints"
+                        + System.lineSeparator());
         assertThat(CliRun.of("checkpoint", "ls", "/nowhere", "--debug").err()).contains("\tat org.steelworks");
     }
 

@@ -113,7 +113,7 @@ final class ReportPage {
             page.add("</ul>");
         }
         if (!whole.total().skipped().isEmpty()) {
-            page.add("<h2>Left out by the format's rule</h2><ul>");
+            page.add("<h2>Skipped by the input format</h2><ul>");
             whole.total().skipped().forEach((reason, count) -> page.add("<li>%s: %,d", Html.escaped(reason), count));
             page.add("</ul>");
         }
@@ -177,7 +177,7 @@ final class ReportPage {
         page.add("<h3>" + operator.name() + "</h3>");
         if (operator instanceof Filter filter && !evidence.bins().isEmpty()) {
             StatisticRange range = filter.range();
-            page.add("<p class=muted>Keeps texts whose " + range.statistic() + " is " + within(range) + ".</p>");
+            page.add("<p class=muted>Keeps documents whose " + range.statistic() + " is " + within(range) + ".</p>");
             Histogram.draw(evidence.bins(), range, page);
             labels(evidence.labels());
             near("around " + range.minName() + " " + Histogram.number(range.min()), evidence.low());
@@ -210,7 +210,7 @@ final class ReportPage {
 
     private void duplicate(DuplicatePair pair) {
         page.add("<div class=example>" + side("dropped", pair.dropped(), " class=gone")
-                + side("kept in its place", pair.kept(), "") + "</div>");
+                + side("kept instead", pair.kept(), "") + "</div>");
     }
 
     private static String side(String what, DuplicatePair.Side side, String mark) {

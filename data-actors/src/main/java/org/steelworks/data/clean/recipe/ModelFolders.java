@@ -61,8 +61,7 @@ final class ModelFolders {
         }
         StringBuilder message = new StringBuilder("needs ").append(what).append(", and there is no file ");
         for (int i = 0; i < places.size(); i++) {
-            message.append(i == 0 ? "" : i + 1 == places.size() ? " or " : ", ")
-                    .append(places.get(i));
+            message.append(i == 0 ? "" : i + 1 == places.size() ? " or " : ", ").append(places.get(i));
         }
         throw new IllegalArgumentException(message.append("; put it there, or name it with ")
                 .append(parameter)
