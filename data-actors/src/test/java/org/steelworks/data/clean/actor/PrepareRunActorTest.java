@@ -344,8 +344,8 @@ class PrepareRunActorTest {
                 .contains("document_deduplicator")
                 .contains("dropped: one, one.jsonl, document 21</div><pre class=gone>text 0</pre>")
                 .contains(
-                        "dropped: two, two.jsonl, document 1</div><pre class=gone>text 3</pre><div class=muted>kept in its"
-                                + " place: one, one.jsonl, document 4</div>")
+                        "dropped: two, two.jsonl, document 1</div><pre class=gone>text 3</pre><div class=muted>kept"
+                                + " instead: one, one.jsonl, document 4</div>")
                 .doesNotContain("<new>");
         JsonNode pairs = new ObjectMapper()
                 .readTree(temp.resolve("cut/report.json").toFile())
