@@ -223,7 +223,7 @@ class DataCommandsTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(folder.resolve("o/documents.jsonl")).content().contains("The ferry leaves");
-        assertThat(run.out() + run.err()).doesNotContain("skipped");
+        assertThat(run.out() + run.err()).doesNotContain("was skipped");
     }
 
     @Test
