@@ -66,7 +66,8 @@ class DoctorJoinTest {
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(1);
         assertThat(finding(run, "control node").path("found").asText())
-                .isEqualTo("the way from 127.0.0.1 to 127.0.0.1, TCP port " + controlPort + ", reaches a closed port");
+                .isEqualTo("the connection from 127.0.0.1 to 127.0.0.1, TCP port " + controlPort
+                        + ", reaches a closed port");
         assertThat(finding(run, "address").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "TCP ports").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "libtorch").path("state").asText())
