@@ -78,12 +78,12 @@ class ConfinedJobSystemTest {
                 folder.resolve("node.conf"),
                 """
                 steel {
-                  node.dir = node
+                  node { name = node-1, dir = node, host = 127.0.0.1, port = %d, roles = [control, data, gpu] }
                   http.port = %d
                   access { read-roots = ["%s"], reward-commands = [[sh, "%s"]] }
                 }
                 """
-                        .formatted(port, folder, folder.resolve("reward.sh")));
+                        .formatted(FreePort.find(), port, folder, folder.resolve("reward.sh")));
         ProcessBuilder node = SteelProcess.builder(
                         List.of("-XX:TieredStopAtLevel=1", "-Xmx512m"), List.of("node", "--config", config))
                 .redirectErrorStream(true)

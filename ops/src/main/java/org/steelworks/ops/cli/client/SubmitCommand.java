@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -80,13 +81,12 @@ public final class SubmitCommand implements Callable<Integer> {
         ApiClient client = cluster.client();
         Recipe sent = RecipeInputs.moved(read, uploads.upload(client, RecipeInputs.of(read)));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
-        body.put("recipe", sent.resolvedYaml());
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        JsonNode job = submitted(client, body, sent);
+        JsonNode job = submitted(client, body, sent, read);
         job.path("unchecked")
                 .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
         String id = job.path("id").asText();
@@ -105,18 +105,24 @@ public final class SubmitCommand implements Callable<Integer> {
         }
     }
 
-    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read) {
-        try {
-            return client.submit(body, key);
-        } catch (CommandFailure refused) {
-            Recipe earlier = TemplateDefault.ofEarlierVersions(read);
-            if (refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")
-                    && !earlier.resolvedYaml().equals(read.resolvedYaml())) {
-                // an earlier version may have submitted this recipe; the key is taken, so no job is created
-                return submitted(client, body.put("recipe", earlier.resolvedYaml()), earlier);
+    /**
+     * Earlier versions sent the recipe without uploads, and with another default template. If the key is taken, those forms are
+     * tried too. They cannot create a job, because the key is taken.
+     */
+    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe sent, Recipe read) {
+        List<Recipe> forms = List.of(sent, read, TemplateDefault.ofEarlierVersions(read));
+        CommandFailure first = null;
+        for (String form : forms.stream().map(Recipe::resolvedYaml).distinct().toList()) {
+            try {
+                return client.submit(body.put("recipe", form), key);
+            } catch (CommandFailure refused) {
+                first = first == null ? refused : first;
+                if (!refused.getMessage().contains("[" + JobAnswer.Cause.KEY_REUSED.number() + "]")) {
+                    throw new CommandFailure(refused.exitCode(), placed(refused.getMessage(), sent), refused);
+                }
             }
-            throw new CommandFailure(refused.exitCode(), placed(refused.getMessage(), read), refused);
         }
+        throw first;
     }
 
     /** The cluster counts lines in the resolved text, which its user has not seen: those of the file take their place. */
