@@ -343,9 +343,8 @@ class PrepareRunActorTest {
         assertThat(Files.readString(temp.resolve("whole/report.html")))
                 .contains("document_deduplicator")
                 .contains("dropped: one, one.jsonl, document 21</div><pre class=gone>text 0</pre>")
-                .contains(
-                        "dropped: two, two.jsonl, document 1</div><pre class=gone>text 3</pre><div class=muted>kept"
-                                + " instead: one, one.jsonl, document 4</div>")
+                .contains("dropped: two, two.jsonl, document 1</div><pre class=gone>text 3</pre><div class=muted>kept"
+                        + " instead: one, one.jsonl, document 4</div>")
                 .doesNotContain("<new>");
         JsonNode pairs = new ObjectMapper()
                 .readTree(temp.resolve("cut/report.json").toFile())
