@@ -5,10 +5,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.curves.LineChart;
 import org.steelworks.ops.jobs.curves.StepMetrics;
@@ -173,10 +174,17 @@ final class RunPage {
                     Long.toString(part.from()),
                     Sections.text(Words.count(part.from()) + " – " + Words.count(part.to())),
                     Sections.text(part.base() == null ? "–" : Words.count(part.base())),
-                    part.difference() == null ? Sections.text(said) : words.reason(Reason.plain(part.difference())));
+                    Sections.text(part.difference() == null ? said : difference(words, part.difference())));
         }
         table.end();
         html.close("section");
+    }
+
+    /** A verification's files store the difference as an English sentence. */
+    private static String difference(Words words, String stored) {
+        Matcher parts =
+                Pattern.compile("step (\\d+) does not repeat the ledger: (.*)").matcher(stored);
+        return parts.matches() ? words.say("verdicts.differs", parts.group(1), parts.group(2)) : stored;
     }
 
     private void scores(Map<String, Map<String, Double>> scores) {

@@ -10,7 +10,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.jobs.verify.VerifiedPart;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
@@ -70,7 +69,7 @@ class EvaluationPageTest {
 
         assertThat(page)
                 .contains("1 – 10", "11 – 20", "ab", "cd")
-                .contains(new Words(language).reason(Reason.plain(difference)));
+                .contains(language == Language.ZH ? "第 12 步与步骤账本不一致" : "Step 12 does not repeat the ledger");
         if (language == Language.ZH) {
             assertThat(page).doesNotContain("does not repeat");
         }

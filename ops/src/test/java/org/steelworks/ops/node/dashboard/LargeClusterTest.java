@@ -168,7 +168,7 @@ class LargeClusterTest {
         page.getByText("All 1\u202f000 workers").click();
         page.waitForURL(server.url() + "/ui/cluster#workers");
 
-        assertThat(row("workers", 0)).containsText("process 4243 was killed (signal 9)");
+        assertThat(row("workers", 0)).containsText("The worker process was killed (signal 9)");
         assertThat(row("actors", 0)).containsText("journal timed out");
         assertThat(page.locator("#workers .pages")).containsText("page 1 of 40, 1\u202f000 in all");
         assertThat(page.locator("#actors .pages")).containsText("page 1 of 50, 1\u202f250 in all");
