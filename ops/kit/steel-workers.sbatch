@@ -5,7 +5,7 @@
 # Every machine must see the invitation and the steel command. These variables are optional:
 #   STEEL                        the command (default: steel, on the PATH)
 #   STEEL_NODES_DIR              where nodes keep keys, logs and copies of models (default: ./steel-slurm)
-#   STEEL_PORT, STEEL_DATA_PORT  fixed ports, for a firewall (default: free ones)
+#   STEEL_PORT, STEEL_DATA_PORT  fixed ports, for a firewall; data ports use UDP and TCP (default: free ones)
 #
 #SBATCH --job-name=steel-workers
 #SBATCH --ntasks-per-node=1

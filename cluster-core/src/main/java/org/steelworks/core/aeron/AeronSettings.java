@@ -28,6 +28,8 @@ import org.agrona.concurrent.IdleStrategy;
  * @param forceUdp no shared memory between processes of one machine
  * @param keyFile with the secret of what goes between machines, or null
  * @param shareMemory processes of one machine may read one another's gradients in shared memory
+ * @param tcp workers of different machines send bulk items over TCP
+ * @param tcpThreads of a worker that copy and encrypt for TCP; 0 derives them from the number of CPUs
  * @param bind {@code steel.node.bind}: where UDP inboxes listen; empty for the address that they advertise
  */
 public record AeronSettings(
@@ -51,10 +53,15 @@ public record AeronSettings(
         boolean forceUdp,
         Path keyFile,
         boolean shareMemory,
+        boolean tcp,
+        int tcpThreads,
         String bind) {
     private static final int SMALLEST_TERM = 64 << 10;
     private static final int LARGEST_MTU = 65_504;
     private static final int SMALLEST_MTU = 256;
+    private static final int MOST_TCP_THREADS = 64;
+    private static final int CPUS_PER_TCP_THREAD = 4;
+    private static final int DEFAULT_MOST_TCP_THREADS = 4;
     private static final long CLIENTS_SEEN_NS = 1_000_000_000;
 
     public AeronSettings {
@@ -70,6 +77,10 @@ public record AeronSettings(
         }
         if (streamSessions < 1) {
             throw new IllegalArgumentException("steel.aeron.stream-sessions must be at least 1");
+        }
+        if (tcpThreads < 0 || tcpThreads > MOST_TCP_THREADS) {
+            throw new IllegalArgumentException(
+                    "steel.aeron.tcp-threads must be from 0 to " + MOST_TCP_THREADS + ", it is " + tcpThreads);
         }
         if (idleParkNs < 1 || lingerNs < 0 || driverTimeoutMs < 1) {
             throw new IllegalArgumentException("times of steel.aeron must be positive");
@@ -113,12 +124,21 @@ public record AeronSettings(
                 aeron.getBoolean("force-udp"),
                 aeron.getString("key-file").isEmpty() ? null : Path.of(aeron.getString("key-file")),
                 aeron.getBoolean("share-memory"),
+                aeron.getBoolean("tcp"),
+                aeron.getInt("tcp-threads"),
                 root.getString("steel.node.bind"));
     }
 
     /** A new strategy that sleeps the longer the longer it has been idle, and at most {@link #idleParkNs}. */
     public IdleStrategy idleStrategy() {
         return new PatientIdle(idleParkNs);
+    }
+
+    /** The TCP threads of a worker on a machine with this many CPUs. */
+    int tcpThreadsFor(int cpus) {
+        return tcpThreads > 0
+                ? tcpThreads
+                : Math.max(1, Math.min(DEFAULT_MOST_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));
     }
 
     private static int bytes(Config aeron, String key) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.agrona.concurrent.Agent;
 import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.tcp.TcpTransport;
 import org.steelworks.core.tensor.BufferSource;
 
 /**
@@ -26,9 +27,12 @@ public final class DataPlane implements Agent, AutoCloseable {
     private final FrameSender sender;
     private final FrameReceiver receiver;
     private final SpaceWatch space;
+    /** Null if this process does not use TCP. */
+    private final TcpTransport tcp;
+
     private boolean closed;
 
-    private DataPlane(DataPlaneContext context, DriverClient client, FrameSeal seal) {
+    private DataPlane(DataPlaneContext context, DriverClient client, FrameSeal seal, boolean worker) {
         this.client = client;
         this.space = new SpaceWatch(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
@@ -37,18 +41,40 @@ public final class DataPlane implements Agent, AutoCloseable {
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
         SenderContext shared =
                 new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, seal);
-        this.sender = new FrameSender(shared, endpoint, context.nanoClock());
         this.receiver = new FrameReceiver(
                 inbox, context.sink(), counters, context.settings().partialItems(), new SharedReader(files), seal);
+        boolean usesTcp = worker && context.settings().tcp() && !endpoint.udp().isEmpty();
+        this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, seal)) : null;
+        this.sender = new FrameSender(shared, endpoint, context.nanoClock(), worker, tcp);
+    }
+
+    private static TcpTransport.Settings tcpSettings(DataPlaneContext context, Endpoint own, FrameSeal seal) {
+        AeronSettings settings = context.settings();
+        return new TcpTransport.Settings(
+                DataPort.local(own.udp(), settings),
+                own.stream(),
+                settings.tcpThreadsFor(Runtime.getRuntime().availableProcessors()),
+                settings.streamSessions(),
+                seal == null ? List::of : seal::secrets,
+                context.nanoClock()::nanoTime);
     }
 
     /** Connects to the media driver and opens the inbox; waits at most the driver timeout for each. */
     public static DataPlane open(DataPlaneContext context) {
+        return open(context, false);
+    }
+
+    /** The same for a worker, which exchanges bulk items with other machines over TCP, on the port number of its inbox. */
+    public static DataPlane openForWorker(DataPlaneContext context) {
+        return open(context.at(DataPort.forBothProtocols(context.inbox(), context.settings())), true);
+    }
+
+    private static DataPlane open(DataPlaneContext context, boolean worker) {
         // takes its time, in which the driver would give a client up
         FrameSeal seal = FrameSeal.of(context.settings().keyFile());
         DriverClient client = new DriverClient(context);
         try {
-            return new DataPlane(context, client, seal);
+            return new DataPlane(context, client, seal, worker);
         } catch (RuntimeException e) {
             client.close();
             throw e;
@@ -78,6 +104,32 @@ public final class DataPlane implements Agent, AutoCloseable {
     public void connect(PeerId peer, Endpoint at) {
         client.requireOpen();
         sender.connect(peer, at);
+    }
+
+    /**
+     * Begins to open links for bulk items to these connected peers, and closes those to all others. A bulk item for another peer is
+     * still sent, and opens such a link.
+     */
+    public void expectBulk(Set<PeerId> peers) {
+        sender.expectBulk(peers);
+    }
+
+    /** Whether bulk items for the peer go over TCP at the moment. */
+    public boolean usesTcp(PeerId peer) {
+        PeerRoute route = sender.route(peer);
+        return route != null && route.usesTcp();
+    }
+
+    /** Why TCP to the peer has been unusable for several seconds, so that bulk items go over UDP; otherwise empty. */
+    public String tcpOutage(PeerId peer) {
+        PeerRoute route = sender.route(peer);
+        return route == null ? "" : route.tcpOutage();
+    }
+
+    /** Whether an item is still on its way to the peer. Sending it again would do nothing. */
+    public boolean isSending(PeerId peer, FrameKey key) {
+        PeerRoute route = sender.route(peer);
+        return route != null && route.has(key);
     }
 
     /** Ends the stream to a peer; waiting items are dropped, what is in the log lingers until the peer has read it. */
@@ -181,6 +233,9 @@ public final class DataPlane implements Agent, AutoCloseable {
         if (!closed) {
             closed = true;
             sender.close();
+            if (tcp != null) {
+                tcp.close();
+            }
             memory.close();
             client.close();
         }

@@ -22,4 +22,8 @@ public record DataPlaneContext(
         ChunkSink sink,
         LinkFaults faults,
         NanoClock nanoClock,
-        IdleStrategy idle) {}
+        IdleStrategy idle) {
+    DataPlaneContext at(Endpoint otherInbox) {
+        return new DataPlaneContext(settings, driverFolder, otherInbox, sink, faults, nanoClock, idle);
+    }
+}

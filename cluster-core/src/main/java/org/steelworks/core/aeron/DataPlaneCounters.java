@@ -12,6 +12,10 @@ public final class DataPlaneCounters {
         FRAMES_OUT,
         BYTES_OUT,
         ITEMS_OUT,
+        /** Bytes of items that a peer has read from a TCP connection. */
+        TCP_BYTES_OUT,
+        /** TCP connections that ended without having authenticated. */
+        REFUSED_CONNECTIONS,
         /** Items given up before all their bytes were in the log. */
         DROPPED_ITEMS,
         /** Items not taken because a peer's queue was full. */

@@ -80,19 +80,12 @@ final class DriverClient {
         String bound = await("bind " + local(asked.udp()), udp::resolvedEndpoint);
         String advertised = context.settings().bind().isEmpty()
                 ? bound
-                : asked.udp().substring(0, asked.udp().lastIndexOf(':')) + portOf(bound);
+                : asked.udp().substring(0, asked.udp().lastIndexOf(':')) + DataPort.portOf(bound);
         return new Endpoint(asked.machine(), asked.stream(), advertised);
     }
 
-    /** Where to listen for what is sent to an advertised {@code host:port}. */
     private String local(String advertised) {
-        String bind = context.settings().bind();
-        return bind.isEmpty() ? advertised : bind + portOf(advertised);
-    }
-
-    /** The port of {@code host:port}, with its colon. */
-    private static String portOf(String address) {
-        return address.substring(address.lastIndexOf(':'));
+        return DataPort.local(advertised, context.settings());
     }
 
     void close() {

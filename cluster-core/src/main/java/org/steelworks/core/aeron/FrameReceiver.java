@@ -16,11 +16,14 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRefusal;
 import org.steelworks.core.frame.PartialItem;
 import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.tcp.TcpSink;
+import org.steelworks.core.tcp.TcpTransport;
 
 /**
  * Takes frames from the inbox, refuses and counts what is not sound, not of an accepted run or of an ended generation,
  * and puts chunks straight into the memory that the sink gives. Chunks may come twice and in any order. Where a frame names
- * the place of an item, the item is copied from there at once, unless the sink reads it there. One thread.
+ * the place of an item, the item is copied from there at once, unless the sink reads it there. Items from TCP
+ * pass the same checks. Once an item is complete, no other transfer of it writes to its memory. One thread.
  */
 final class FrameReceiver {
     /** Frames taken from one subscription before it is the next one's turn. */
@@ -42,6 +45,9 @@ final class FrameReceiver {
     /** Of what comes from other machines, or null. */
     private final FrameSeal seal;
 
+    /** Null if this process does not use TCP. */
+    private TcpTransport tcp;
+
     private RuntimeException failure;
 
     FrameReceiver(
@@ -57,6 +63,12 @@ final class FrameReceiver {
         this.assembly = new FrameAssembly(partialItems);
         this.places = places;
         this.seal = seal;
+    }
+
+    /** Starts to receive over TCP too. The caller closes the transport. */
+    TcpTransport openTcp(TcpTransport.Settings settings) {
+        tcp = new TcpTransport(settings, new TcpItems());
+        return tcp;
     }
 
     /** From now on frames of this run are taken if their generation is not older; older partial items are given up. */
@@ -99,6 +111,11 @@ final class FrameReceiver {
             frames += inbox.get(i).controlledPoll(i == 0 || seal == null ? handler : opening, BURST);
             rethrow();
         }
+        if (tcp != null) {
+            frames += tcp.doWork();
+            counters.add(Counter.PARTS_IN, tcp.takeReads());
+            counters.add(Counter.REFUSED_CONNECTIONS, tcp.takeRefusals());
+        }
         return frames;
     }
 
@@ -140,6 +157,9 @@ final class FrameReceiver {
         FrameRefusal refusal = decoder.decode(buffer, offset, length);
         if (refusal == FrameRefusal.NONE) {
             refusal = membership(decoder.key());
+        }
+        if (refusal == FrameRefusal.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
+            refusal = FrameRefusal.UNWANTED;
         }
         boolean place = refusal == FrameRefusal.NONE && decoder.isPlace();
         if (place) {
@@ -194,8 +214,17 @@ final class FrameReceiver {
 
     private void completed(PartialItem item) {
         assembly.forget(item.key());
+        abandonFrames(item.key());
         counters.add(Counter.ITEMS_IN, 1);
         sink.onComplete(item.key(), item.memory());
+    }
+
+    /** Gives up what has arrived of a bulk item in frames, from any sender. */
+    private void abandonFrames(FrameKey key) {
+        if (key.kind().bulk() && assembly.size() > 0) {
+            FrameKey item = key.fromAnybody();
+            assembly.forgetAll(other -> other.fromAnybody().equals(item)).forEach(this::abandoned);
+        }
     }
 
     /** Copies the item that a frame names the place of; what came of it in chunks before is overwritten. */
@@ -244,10 +273,42 @@ final class FrameReceiver {
 
     private void abandon(Predicate<FrameKey> which) {
         assembly.forgetAll(which).forEach(this::abandoned);
+        if (tcp != null) {
+            tcp.abandon(which);
+        }
     }
 
     private void abandoned(PartialItem item) {
         counters.add(Counter.ABANDONED_ITEMS, 1);
         sink.onAbandoned(item.key(), item.memory());
+    }
+
+    private final class TcpItems implements TcpSink {
+        @Override
+        public ByteBuffer destination(FrameKey key, int totalLength) {
+            FrameRefusal refusal = membership(key);
+            if (refusal != FrameRefusal.NONE) {
+                counters.refuse(refusal);
+                return null;
+            }
+            abandonFrames(key);
+            ByteBuffer memory = sink.destination(key, totalLength);
+            if (memory == null) {
+                counters.refuse(FrameRefusal.UNWANTED);
+            }
+            return memory;
+        }
+
+        @Override
+        public void onComplete(FrameKey key, ByteBuffer memory) {
+            counters.add(Counter.ITEMS_IN, 1);
+            sink.onComplete(key, memory);
+        }
+
+        @Override
+        public void onAbandoned(FrameKey key, ByteBuffer memory) {
+            counters.add(Counter.ABANDONED_ITEMS, 1);
+            sink.onAbandoned(key, memory);
+        }
     }
 }

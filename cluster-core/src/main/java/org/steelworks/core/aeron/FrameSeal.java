@@ -34,7 +34,9 @@ final class FrameSeal {
     /** What a sealed frame is longer by. */
     static final int LENGTH = TAG + SALT + Long.BYTES;
 
-    private static final int WARM_BYTES = 1400;
+    /** The compiler counts calls, not bytes. */
+    private static final int WARM_BYTES = 88;
+
     private static final int WARM_FRAMES = 8000;
     private static final long WARM_AT_MOST_NS = 5_000_000_000L;
 
@@ -82,6 +84,11 @@ final class FrameSeal {
         FrameSeal seal = new FrameSeal(DataKeys.watch(file), FRAMES_PER_KEY);
         seal.warmUp();
         return seal;
+    }
+
+    /** The cluster's secrets at the moment. Any thread. */
+    List<SecretKeySpec> secrets() {
+        return source.current();
     }
 
     /** Java's first frames take a hundred times as long as later ones: too long for peers that wait for a step. */

@@ -3,29 +3,36 @@ package org.steelworks.core.aeron;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.agrona.concurrent.NanoClock;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.PlaceFrame;
+import org.steelworks.core.tcp.TcpTransport;
 
 /**
- * Sends items to peers, one publication each. Nothing blocks: what the log has no room for stays queued by reference
+ * Sends items to peers, each on its {@link PeerRoute}. Nothing blocks: what the log has no room for stays queued by reference
  * and goes on in {@link #doWork()}, peers taking turns. One thread.
  */
 final class FrameSender {
     /** Chunks one peer may send before it is the next one's turn. */
     private static final int BURST = 16;
 
-    private static final PeerLink[] NO_LINKS = {};
+    private static final PeerRoute[] NO_LINKS = {};
 
     private final SenderContext context;
     private final Endpoint own;
     private final NanoClock clock;
-    private final Map<PeerId, PeerLink> links = new LinkedHashMap<>();
-    private PeerLink[] turns = NO_LINKS;
+    private final boolean worker;
+    private final TcpTransport tcp;
+    private final Map<PeerId, PeerRoute> links = new LinkedHashMap<>();
+    private PeerRoute[] turns = NO_LINKS;
     private int firstTurn;
 
-    FrameSender(SenderContext context, Endpoint own, NanoClock clock) {
+    /** @param tcp null if this process does not use TCP */
+    FrameSender(SenderContext context, Endpoint own, NanoClock clock, boolean worker, TcpTransport tcp) {
+        this.worker = worker;
+        this.tcp = tcp;
         this.context = context;
         this.own = own;
         this.clock = clock;
@@ -33,18 +40,18 @@ final class FrameSender {
 
     /** Begins to open the stream to a peer; a stream to another endpoint of the same peer is revoked first. */
     void connect(PeerId peer, Endpoint endpoint) {
-        PeerLink present = links.get(peer);
-        if (present != null && present.endpoint().equals(endpoint)) {
+        PeerRoute present = links.get(peer);
+        if (present != null && present.stream().endpoint().equals(endpoint)) {
             return;
         }
         StreamPlan.Route route = StreamPlan.route(own, endpoint, context.settings());
         disconnect(peer, true);
-        links.put(peer, new PeerLink(peer, endpoint, route, context, clock.nanoTime()));
+        links.put(peer, new PeerRoute(peer, endpoint, route, context, worker, tcp, clock.nanoTime()));
         turns = links.values().toArray(NO_LINKS);
     }
 
     void disconnect(PeerId peer, boolean revoke) {
-        PeerLink link = links.remove(peer);
+        PeerRoute link = links.remove(peer);
         if (link != null) {
             turns = links.values().toArray(NO_LINKS);
             link.close(revoke, clock.nanoTime());
@@ -52,12 +59,32 @@ final class FrameSender {
     }
 
     boolean connected(PeerId peer) {
-        PeerLink link = links.get(peer);
-        return link != null && link.connected();
+        PeerRoute link = links.get(peer);
+        return link != null && link.stream().connected();
+    }
+
+    void expectBulk(Set<PeerId> peers) {
+        long nowNs = clock.nanoTime();
+        long remote = peers.stream()
+                .filter(peer ->
+                        links.containsKey(peer) && !links.get(peer).stream().sharesMemory())
+                .count();
+        links.forEach((peer, link) -> {
+            if (peers.contains(peer)) {
+                link.openBulk((int) remote, nowNs);
+            } else {
+                link.closeBulk(false, nowNs);
+            }
+        });
+    }
+
+    /** Null if the peer is unknown. */
+    PeerRoute route(PeerId peer) {
+        return links.get(peer);
     }
 
     int queued(PeerId peer) {
-        PeerLink link = links.get(peer);
+        PeerRoute link = links.get(peer);
         return link == null ? 0 : link.queued();
     }
 
@@ -66,11 +93,11 @@ final class FrameSender {
             throw new IllegalArgumentException("bytes [" + offset + ", " + ((long) offset + length) + ") of " + key
                     + " lie outside of its buffer of " + payload.capacity());
         }
-        PeerLink link = links.get(peer);
+        PeerRoute link = links.get(peer);
         if (link == null) {
             return SendResult.CLOSED;
         }
-        PlaceFrame place = link.sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        PlaceFrame place = link.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
         PendingSend item = place == null
                 ? new PendingSend(key, payload, offset, length, listener)
                 : PendingSend.placed(key, place, length, listener);
@@ -78,14 +105,14 @@ final class FrameSender {
     }
 
     void cancel(Predicate<FrameKey> which) {
-        for (PeerLink link : turns) {
+        for (PeerRoute link : turns) {
             link.cancel(which);
         }
     }
 
     /** @return how much was done; 0 means the caller may idle */
     int doWork() {
-        PeerLink[] now = turns;
+        PeerRoute[] now = turns;
         if (now.length == 0) {
             return 0;
         }
@@ -100,10 +127,10 @@ final class FrameSender {
 
     void close() {
         long nowNs = clock.nanoTime();
-        PeerLink[] last = turns;
+        PeerRoute[] last = turns;
         links.clear();
         turns = NO_LINKS;
-        for (PeerLink link : last) {
+        for (PeerRoute link : last) {
             link.close(false, nowNs);
         }
     }

@@ -104,7 +104,16 @@ final class PeerLink {
     }
 
     void cancel(Predicate<FrameKey> which) {
-        drop(queue.removeAll(which));
+        drop(queue.removeAll(item -> which.test(item.key())));
+    }
+
+    boolean has(FrameKey key) {
+        return queue.has(key);
+    }
+
+    /** Removes and returns the bulk items of which no byte has left. Their listeners are not told. */
+    List<PendingSend> withdrawBulk() {
+        return queue.removeAll(item -> item.key().kind().bulk() && item.sent() == 0);
     }
 
     /** @param revoke whether the reader loses what it has not read; else that lingers for it */

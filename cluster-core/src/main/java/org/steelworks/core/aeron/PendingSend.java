@@ -55,6 +55,11 @@ final class PendingSend {
         return payload;
     }
 
+    /** A view of the whole payload. */
+    ByteBuffer bytes() {
+        return payload.duplicate().clear().slice(offset, length);
+    }
+
     /** Bytes that left. */
     int sent() {
         return sent;

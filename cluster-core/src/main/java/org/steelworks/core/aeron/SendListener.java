@@ -10,7 +10,7 @@ public interface SendListener {
 
     /** How an item ended. */
     enum Outcome {
-        /** All bytes are in the log. That is not receipt: a reader may still ask for it again. */
+        /** All bytes are in the log, or were read from the TCP connection. That is not receipt: a reader may still ask for it again. */
         LOGGED,
         /** Given up: its generation was cancelled, the peer is gone, or the same item waits for it already. */
         DROPPED

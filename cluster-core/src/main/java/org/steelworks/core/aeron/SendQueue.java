@@ -52,7 +52,7 @@ final class SendQueue {
     }
 
     /** Removes and returns the items that match. */
-    List<PendingSend> removeAll(Predicate<FrameKey> which) {
+    List<PendingSend> removeAll(Predicate<PendingSend> which) {
         List<PendingSend> removed = new ArrayList<>();
         drain(urgent, which, removed);
         drain(bulk, which, removed);
@@ -73,10 +73,10 @@ final class SendQueue {
         return key.kind() == FrameKind.STATE ? patient : bulk;
     }
 
-    private static void drain(Deque<PendingSend> queue, Predicate<FrameKey> which, List<PendingSend> removed) {
+    private static void drain(Deque<PendingSend> queue, Predicate<PendingSend> which, List<PendingSend> removed) {
         for (Iterator<PendingSend> items = queue.iterator(); items.hasNext(); ) {
             PendingSend item = items.next();
-            if (which.test(item.key())) {
+            if (which.test(item)) {
                 items.remove();
                 removed.add(item);
             }

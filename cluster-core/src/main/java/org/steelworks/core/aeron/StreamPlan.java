@@ -9,6 +9,13 @@ public final class StreamPlan {
     private static final long DRIVER_BYTES = 48L << 20;
 
     private static final int TERMS_PER_LOG = 3;
+    /** Aeron's smallest term, and the largest frame that it allows in it. */
+    private static final int SMALL_TERM = 64 << 10;
+
+    private static final int SMALL_MTU = SMALL_TERM / 8;
+    /** Of a small stream, with its page of metadata. */
+    private static final long SMALL_LOG_BYTES = (long) TERMS_PER_LOG * SMALL_TERM + 4096;
+
     private static final int SLOTS = 1024;
 
     private StreamPlan() {}
@@ -34,12 +41,21 @@ public final class StreamPlan {
             throw new IllegalArgumentException("stream " + peer.stream() + " on machine " + peer.machine()
                     + " cannot be reached from machine " + own.machine() + ": it has no udp address");
         }
-        String channel = "aeron:udp?endpoint=" + peer.udp() + "|term-length=" + settings.udpTermBytes() + "|mtu="
-                + settings.udpMtuBytes();
+        String channel = udp(peer, settings.udpTermBytes(), settings.udpMtuBytes());
         String reason = sameMachine
                 ? "steel.aeron.force-udp is on"
                 : "machine " + peer.machine() + " is not machine " + own.machine();
         return new Route(channel, peer.stream(), false, reason);
+    }
+
+    /** A worker's stream to another machine, for {@code Prepared} and requests. */
+    static Route small(Endpoint peer, AeronSettings settings) {
+        String channel = udp(peer, SMALL_TERM, Math.min(SMALL_MTU, settings.udpMtuBytes()));
+        return new Route(channel, peer.stream(), false, "bulk items take another link");
+    }
+
+    private static String udp(Endpoint peer, int termBytes, int mtuBytes) {
+        return "aeron:udp?endpoint=" + peer.udp() + "|term-length=" + termBytes + "|mtu=" + mtuBytes;
     }
 
     /**
@@ -63,7 +79,8 @@ public final class StreamPlan {
     }
 
     /**
-     * Shared memory that all-to-all traffic takes on one machine, bytes.
+     * Shared memory that the streams of one machine take, bytes. Each pair of processes on different machines has two small streams.
+     * The feed has a large one to each worker. Without TCP, so do workers that exchange gradients, which may be all of them.
      *
      * @param local data planes on the machine
      * @param remote data planes elsewhere
@@ -73,7 +90,11 @@ public final class StreamPlan {
         long sameMachine = settings.forceUdp()
                 ? 2 * pairs * TERMS_PER_LOG * settings.udpTermBytes()
                 : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
-        long elsewhere = 2L * local * remote * TERMS_PER_LOG * settings.udpTermBytes();
-        return DRIVER_BYTES + sameMachine + elsewhere;
+        long largeLog = (long) TERMS_PER_LOG * settings.udpTermBytes();
+        long crossing = 2L * local * remote;
+        // the feed is either here and sends to the remote workers, or elsewhere and sends to the local ones
+        long feeding = remote == 0 ? 0 : Math.max(local, remote);
+        long large = settings.tcp() ? feeding : crossing;
+        return DRIVER_BYTES + sameMachine + crossing * SMALL_LOG_BYTES + large * largeLog;
     }
 }

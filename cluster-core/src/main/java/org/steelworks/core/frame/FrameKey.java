@@ -65,6 +65,11 @@ public record FrameKey(
         return new FrameKey(FrameKind.MISSING, runTag, generation, step, sender, NONE, NONE, NONE, request);
     }
 
+    /** The same key without its sender. Two peers may send the same bulk item, which then has one place in memory. */
+    public FrameKey fromAnybody() {
+        return new FrameKey(kind, runTag, generation, step, NONE, bucket, nodeLevel, nodeIndex, leaf);
+    }
+
     private static FrameKey ofBucket(FrameKind kind, long runTag, long generation, long step, int sender, int bucket) {
         return new FrameKey(kind, runTag, generation, step, sender, bucket, NONE, NONE, NONE);
     }

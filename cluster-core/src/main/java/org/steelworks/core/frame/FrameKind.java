@@ -42,6 +42,16 @@ public enum FrameKind {
         return urgent;
     }
 
+    /** Gradients, weights and optimizer state: between machines they travel over TCP. */
+    public boolean bulk() {
+        return !urgent && this != BLOCK;
+    }
+
+    /** The code on the wire. */
+    public int code() {
+        return wire.value();
+    }
+
     /** Bytes that an item can have. Of bulk items the receiver knows the length. */
     int longest() {
         return longest;
@@ -52,7 +62,7 @@ public enum FrameKind {
     }
 
     /** The kind with this code on the wire, null if there is none. */
-    static FrameKind ofCode(int code) {
+    public static FrameKind ofCode(int code) {
         return code < 0 || code >= BY_CODE.length ? null : BY_CODE[code];
     }
 

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
@@ -185,6 +186,25 @@ public final class ExchangePlan {
                 }
             }
         }
+        return receivers;
+    }
+
+    /** The members to which a member sends gradients or weights in a step. */
+    public Set<Integer> receivers(int member) {
+        Set<Integer> receivers = new TreeSet<>();
+        for (int bucket = 0; bucket < generation.buckets(); bucket++) {
+            for (Root root : shares.get(machines.of(member)).roots) {
+                if (root.from == member) {
+                    receivers.add(receiver(member, bucket, root.node));
+                }
+            }
+            if (!sums(member, bucket).isEmpty()) {
+                receivers.add(generation.primary(bucket));
+            }
+            receivers.addAll(reducedTo(member, bucket));
+            receivers.addAll(weightsTo(member, bucket));
+        }
+        receivers.remove(member);
         return receivers;
     }
 

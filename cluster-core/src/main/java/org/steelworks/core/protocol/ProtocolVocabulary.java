@@ -121,6 +121,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.Reattach.class,
                 SlotProtocol.ExpelIfSilent.class,
                 Reason.class,
-                SlotProtocol.Leaving.class);
+                SlotProtocol.Leaving.class,
+                StepNotice.WithoutTcp.class);
     }
 }

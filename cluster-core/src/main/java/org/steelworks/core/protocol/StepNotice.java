@@ -6,6 +6,7 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
+import org.steelworks.core.reason.Reason;
 
 /** What a member tells the run coordinator of its own accord. */
 public sealed interface StepNotice extends WireMessage {
@@ -78,6 +79,13 @@ public sealed interface StepNotice extends WireMessage {
      * @param leavesNs the least that its leaves of a step took it since it last said so
      */
     record Computed(long generation, long step, long leavesNs) implements StepNotice {}
+
+    /**
+     * It cannot reach a peer over TCP, and sends gradients over UDP instead. Sent once per generation and peer.
+     *
+     * @param peer index of the other member
+     */
+    record WithoutTcp(long generation, int peer, Reason reason) implements StepNotice {}
 
     /** It cannot compute a step, and nobody could: the run has to end. */
     record Failed(long generation, String reason) implements StepNotice {}

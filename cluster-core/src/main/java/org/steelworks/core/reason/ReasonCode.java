@@ -79,6 +79,8 @@ public enum ReasonCode {
     FINGERPRINT_UNKNOWN("neither the folder nor the journal records the fingerprint of the run's steps"),
     PORT_BLOCKED("nothing arrives at UDP port {0} of {1} from {2}, though the control link works: let it"
             + " through the firewall (steel.node.data-port and one port more for each worker)"),
+    TCP_BLOCKED("TCP port {0} of {1} cannot be used from {2} ({3}), so gradients go over UDP, which is several"
+            + " times slower: open the data ports for TCP too (steel.node.data-port and one more for each worker)"),
     MEMORY_TOO_SMALL("its machine has {0} GiB of memory, and a worker of this run needs {1} GiB, however"
             + " many share the work: use machines with more, or a smaller model (steel plan RECIPE)"),
     MEMORY_KILLS("the kernel killed the worker {0} times because memory ran out: run fewer workers or"

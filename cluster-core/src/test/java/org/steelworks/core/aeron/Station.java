@@ -35,10 +35,12 @@ final class Station implements ChunkSink, AutoCloseable {
     private int nextRequest;
     private RuntimeException poison;
 
-    private Station(PeerId name, AeronSettings settings, Path driver, Endpoint inbox, LinkFaults faults) {
+    private Station(
+            PeerId name, AeronSettings settings, Path driver, Endpoint inbox, LinkFaults faults, boolean worker) {
         this.name = name;
-        this.plane = DataPlane.open(new DataPlaneContext(
-                settings, driver, inbox, this, faults, SystemNanoClock.INSTANCE, settings.idleStrategy()));
+        DataPlaneContext context = new DataPlaneContext(
+                settings, driver, inbox, this, faults, SystemNanoClock.INSTANCE, settings.idleStrategy());
+        this.plane = worker ? DataPlane.openForWorker(context) : DataPlane.open(context);
         plane.accept(RUN, GENERATION);
     }
 
@@ -52,7 +54,13 @@ final class Station implements ChunkSink, AutoCloseable {
 
     static Station open(String name, int stream, AeronSettings settings, Path driver, LinkFaults faults) {
         Endpoint inbox = new Endpoint("machine-1", stream, "127.0.0.1:0");
-        return new Station(new PeerId(name), settings, driver, inbox, faults);
+        return new Station(new PeerId(name), settings, driver, inbox, faults, false);
+    }
+
+    /** A worker on a machine of its own. */
+    static Station worker(String name, int stream, int port, AeronSettings settings, Path driver, LinkFaults faults) {
+        return new Station(
+                new PeerId(name), settings, driver, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
     }
 
     /** Both open their streams and wait until they are read. */

@@ -45,8 +45,13 @@ class StreamPlanTest {
     void shouldCountThreeTermsPerPairAndDirection() {
         long mib = 1 << 20;
         assertThat(StreamPlan.sharedMemoryBytes(4, 0, SETTINGS)).isEqualTo(48 * mib + 12 * 3 * 4 * mib);
+        long smallStreams = 2 * (2 * 3) * (3 * 64 + 4) * 1024;
         assertThat(StreamPlan.sharedMemoryBytes(2, 3, SETTINGS))
-                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + 2 * (2 * 3) * 3 * 8 * mib);
+                .as("only the feed's streams are large")
+                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 3 * 3 * 8 * mib);
+        assertThat(StreamPlan.sharedMemoryBytes(
+                        2, 3, Station.settings(FOLDER, "ipc-term = 4 MiB, udp-term = 8 MiB, tcp = off")))
+                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 2 * (2 * 3) * 3 * 8 * mib);
     }
 
     @Test

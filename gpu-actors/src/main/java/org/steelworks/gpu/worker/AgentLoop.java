@@ -2,6 +2,7 @@ package org.steelworks.gpu.worker;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
@@ -29,6 +30,7 @@ final class AgentLoop implements AutoCloseable {
     private final IdleStrategy idle;
     private final Consumer<Throwable> fatal;
     private volatile boolean running = true;
+    private volatile Thread thread;
 
     AgentLoop(IdleStrategy idle, Consumer<Throwable> fatal) {
         this.idle = idle;
@@ -36,7 +38,7 @@ final class AgentLoop implements AutoCloseable {
     }
 
     void start(Duty duty) {
-        Thread thread = new Thread(() -> run(duty), "steel-agent");
+        thread = new Thread(() -> run(duty), "steel-agent");
         thread.setDaemon(true);
         thread.start();
     }
@@ -46,6 +48,7 @@ final class AgentLoop implements AutoCloseable {
         if (running && !tasks.offer(task)) {
             fatal.accept(new IllegalStateException("the agent thread has " + TASKS + " tasks waiting: it is stuck"));
         }
+        LockSupport.unpark(thread);
     }
 
     private void run(Duty duty) {

@@ -84,7 +84,15 @@ final class LinkWatch {
     }
 
     private static Reason blocked(Endpoint to, Endpoint from) {
-        return ReasonCode.PORT_BLOCKED.of(to.udp().substring(to.udp().lastIndexOf(':') + 1), host(to), host(from));
+        return ReasonCode.PORT_BLOCKED.of(port(to), host(to), host(from));
+    }
+
+    static Reason withoutTcp(Endpoint to, Endpoint from, String why) {
+        return ReasonCode.TCP_BLOCKED.of(port(to), host(to), host(from), why);
+    }
+
+    private static String port(Endpoint endpoint) {
+        return endpoint.udp().substring(endpoint.udp().lastIndexOf(':') + 1);
     }
 
     private static String host(Endpoint endpoint) {

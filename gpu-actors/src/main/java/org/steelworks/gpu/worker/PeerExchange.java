@@ -2,11 +2,14 @@ package org.steelworks.gpu.worker;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.steelworks.core.aeron.DataPlane;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.PeerId;
@@ -19,9 +22,11 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.MissingFrame;
 import org.steelworks.core.frame.PreparedFrame;
+import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.ItemKind;
 import org.steelworks.core.step.Prepared;
@@ -42,13 +47,25 @@ final class PeerExchange {
     private final DataPlane plane;
     private final RunDevice work;
     private final StepMachine machine;
+    private final Consumer<StepNotice> report;
     private final Map<Item, ByteBuffer> arrivingState = new HashMap<>();
     private final StateBuffers stateBuffers = new StateBuffers(STATE_TRANSFERS);
     private final Set<PeerId> connected = new HashSet<>();
+    /** Peers whose TCP outage was reported in this generation. */
+    private final BitSet reported = new BitSet();
+
+    private List<Endpoint> endpoints = List.of();
     private int stateSends;
     private int requests;
 
-    PeerExchange(long runTag, Member self, DataPlane plane, RunDevice work, StepMachine machine) {
+    PeerExchange(
+            long runTag,
+            Member self,
+            DataPlane plane,
+            RunDevice work,
+            StepMachine machine,
+            Consumer<StepNotice> report) {
+        this.report = report;
         this.runTag = runTag;
         this.self = self;
         this.plane = plane;
@@ -57,15 +74,22 @@ final class PeerExchange {
     }
 
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
-    void enter(Generation generation, List<Endpoint> endpoints, Endpoint feed) {
+    void enter(Generation generation, ExchangePlan exchange, List<Endpoint> at, Endpoint feed) {
+        endpoints = at;
+        reported.clear();
         plane.cancelOlder(runTag, generation.number());
         plane.accept(runTag, generation.number());
-        connect(generation, endpoints, feed);
+        connect(generation, feed);
+        int me = generation.indexOf(self);
+        Set<Integer> receivers = me < 0 ? Set.of() : exchange.receivers(me);
+        plane.expectBulk(receivers.stream()
+                .map(index -> peer(generation.members().get(index)))
+                .collect(Collectors.toSet()));
         arrivingState.clear();
         stateBuffers.clear();
     }
 
-    private void connect(Generation generation, List<Endpoint> endpoints, Endpoint feed) {
+    private void connect(Generation generation, Endpoint feed) {
         Set<PeerId> wanted = new HashSet<>();
         for (int i = 0; i < endpoints.size(); i++) {
             Member member = generation.members().get(i);
@@ -129,7 +153,8 @@ final class PeerExchange {
     }
 
     private void sendState(int peer, Item item) {
-        if (stateSends >= STATE_TRANSFERS) {
+        FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
+        if (stateSends >= STATE_TRANSFERS || plane.isSending(peer(peer), key)) {
             return;
         }
         int bucket = item.bucket();
@@ -140,7 +165,6 @@ final class PeerExchange {
         copy.put(bytes, work.memory().moment(bucket), 0, bytes);
         copy.put(2 * bytes, work.memory().square(bucket), 0, bytes);
         stateSends++;
-        FrameKey key = FrameItems.key(item, runTag, machine.generation(), machine.index());
         boolean[] ended = {false};
         Runnable end = () -> {
             if (!ended[0]) {
@@ -245,10 +269,12 @@ final class PeerExchange {
     /** All bytes of an item from a peer have arrived. */
     void complete(FrameKey key, ByteBuffer memory, long nowNs) {
         switch (key.kind()) {
-            case PREPARED ->
+            case PREPARED -> {
+                reportOutage(key.sender());
                 PreparedFrame.decode(memory)
                         .ifPresent(frame ->
                                 machine.onPrepared(key.sender(), FrameItems.prepared(key.step(), frame), nowNs));
+            }
             case MISSING -> MissingFrame.decode(memory).ifPresent(frame -> onMissing(key.sender(), frame));
             case STATE -> {
                 Item item = FrameItems.item(key);
@@ -262,6 +288,16 @@ final class PeerExchange {
             }
             case GRADIENT, REDUCED, WEIGHTS -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
             case BLOCK, CREDIT -> {}
+        }
+    }
+
+    /** Called when a peer is heard over UDP, so a dead peer is not reported as a blocked port. */
+    private void reportOutage(int peer) {
+        String outage = reported.get(peer) ? "" : plane.tcpOutage(peer(peer));
+        if (!outage.isEmpty()) {
+            reported.set(peer);
+            report.accept(new StepNotice.WithoutTcp(
+                    machine.generation(), peer, LinkWatch.withoutTcp(endpoints.get(peer), plane.endpoint(), outage)));
         }
     }
 

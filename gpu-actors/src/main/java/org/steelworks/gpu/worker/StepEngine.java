@@ -87,7 +87,7 @@ final class StepEngine implements StepPort {
         this.machine = new StepMachine(
                 self, StepSpecs.of(setup, work.memory().buckets().size()), this);
         this.tasks = new DeviceTasks(setup, device, work, blocks, machine, agent, this::report, fatal);
-        this.peers = new PeerExchange(setup.run().tag(), self, plane, work, machine);
+        this.peers = new PeerExchange(setup.run().tag(), self, plane, work, machine, this::report);
         work.listen(prompt -> voice.say(new WorkerProtocol.Answered(setup.run(), self, prompt.within(MOST_TEXT))));
     }
 
@@ -115,10 +115,10 @@ final class StepEngine implements StepPort {
         Generation generation = plan.generation();
         if (generation.number() > machine.generation()) {
             cancelCompute();
-            peers.enter(generation, endpoints, feed);
+            ExchangePlan exchange = new ExchangePlan(generation, tree);
+            peers.enter(generation, exchange, endpoints, feed);
             links.enter(feed, nowNs);
             blocks.want(0, -1, new LeafRange(0, 0));
-            ExchangePlan exchange = new ExchangePlan(generation, tree);
             work.roots().enterGeneration(exchange.nodes());
             enterReduced(generation, exchange, endpoints);
         }

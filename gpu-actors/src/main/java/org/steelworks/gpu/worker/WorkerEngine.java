@@ -80,7 +80,7 @@ public final class WorkerEngine implements AutoCloseable {
         this.device = DeviceThread.start(new DeviceSettings(settings.threads(), DEVICE_QUEUE));
         this.library = device.call("load kernels", KernelLibrary::open);
         this.loop = new AgentLoop(aeron.idleStrategy(), fatal);
-        this.plane = DataPlane.open(new DataPlaneContext(
+        this.plane = DataPlane.openForWorker(new DataPlaneContext(
                 aeron,
                 driverFolder,
                 settings.inbox(),

@@ -49,6 +49,7 @@ import org.steelworks.gpu.state.StateSource;
 /** One run in one JVM: real engines, real Aeron and libtorch, a coordinator on the test's thread. */
 final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final int wrong;
+    private final boolean network;
     private final RunSetup setup;
     private final AeronSettings aeron;
     private final Path folder;
@@ -79,16 +80,26 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** @param wrong slot of a worker whose memory has one other bit than it was given; -1: none */
     LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int wrong) throws IOException {
+        this(setup, workers, replicas, wrong, Map.of("steel.aeron.share-memory", sharing), false);
+    }
+
+    /** Workers of different machines use loopback sockets. */
+    static LocalRun overNetwork(RunSetup setup, int workers, int replicas, Map<String, ?> settings) throws IOException {
+        return new LocalRun(setup, workers, replicas, -1, settings, true);
+    }
+
+    private LocalRun(RunSetup setup, int workers, int replicas, int wrong, Map<String, ?> settings, boolean network)
+            throws IOException {
         this.wrong = wrong;
+        this.network = network;
         this.setup = setup;
-        this.aeron = AeronSettings.from(ConfigFactory.parseMap(Map.of("steel.aeron.share-memory", sharing))
-                .withFallback(ConfigFactory.load()));
+        this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
         this.driver = MediaDriverOwner.start(aeron, "test", 64 << 20);
         this.feed = new TokenFeed(
                 aeron,
                 driver.driverFolder(),
-                streams++,
+                inbox(0),
                 setup.train().leafSequences() * (setup.sequenceLength() + 1),
                 setup.model().vocabSize());
         int[] elements = BucketPlan.of(ParameterTable.of(setup.model())).buckets().stream()
@@ -121,10 +132,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         return new WorkerId("test-" + slot / 2, slot);
     }
 
+    private Endpoint inbox(int slot) {
+        return network ? new Endpoint(id(slot).node(), streams++, "127.0.0.1:0") : new Endpoint("test", streams++, "");
+    }
+
     void start(int slot, long incarnation) {
         Member member = new Member(id(slot), incarnation);
-        WorkerSettings settings =
-                new WorkerSettings(member.worker(), incarnation, new Endpoint("test", streams++, ""), 1);
+        WorkerSettings settings = new WorkerSettings(member.worker(), incarnation, inbox(slot), 1);
         WorkerEngine engine = new WorkerEngine(
                 settings,
                 aeron,

@@ -34,13 +34,13 @@ final class TokenFeed implements AutoCloseable {
     private List<PeerId> peers = List.of();
     private volatile boolean running = true;
 
-    TokenFeed(AeronSettings settings, Path driver, int stream, int leafTokens, int vocabulary) {
+    TokenFeed(AeronSettings settings, Path driver, Endpoint inbox, int leafTokens, int vocabulary) {
         this.leafTokens = leafTokens;
         this.vocabulary = vocabulary;
         this.plane = DataPlane.open(new DataPlaneContext(
                 settings,
                 driver,
-                new Endpoint("test", stream, ""),
+                inbox,
                 new Credits(),
                 LinkFaults.NONE,
                 SystemNanoClock.INSTANCE,

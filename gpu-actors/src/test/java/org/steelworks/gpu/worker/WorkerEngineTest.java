@@ -2,10 +2,14 @@ package org.steelworks.gpu.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -69,13 +73,23 @@ class WorkerEngineTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RAW, RAW, FP32", "SOFTMOE_V1, RAW, BF16_MIXED"})
+    @CsvSource({
+        "RAW, RAW, FP32, memory",
+        "SOFTMOE_V1, RAW, BF16_MIXED, memory",
+        "RAW, RAW, FP32, tcp",
+        "RAW, RAW, BF16_MIXED, encrypted"
+    })
     @Faults(68)
     void shouldGiveTheSameBitsWhenMembersAreLostAndJoin(
-            FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision) throws Exception {
+            FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, String link, @TempDir Path dir)
+            throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
         Result calm = run(setup, 1, ClusterSpec.ALL);
-        try (LocalRun run = new LocalRun(setup, 3, 2)) {
+        Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
+        Map<String, ?> settings = Map.of(
+                "steel.aeron.tcp-threads", 2, "steel.aeron.key-file", link.equals("encrypted") ? key.toString() : "");
+        try (LocalRun run =
+                link.equals("memory") ? new LocalRun(setup, 3, 2) : LocalRun.overNetwork(setup, 3, 2, settings)) {
             run.runUntil(5);
             run.kill(1, 1);
             run.runUntil(9);

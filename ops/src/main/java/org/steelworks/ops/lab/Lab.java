@@ -163,10 +163,16 @@ public final class Lab implements AutoCloseable {
         run(command.toArray(String[]::new));
     }
 
-    /** Drops what comes to a range of the machine's UDP ports, as a firewall in front of it does. */
+    /** Drops what comes to a range of the machine's ports, as a firewall in front of it does. */
     public void block(int machine, int first, int last) throws IOException {
+        block(machine, "udp", first, last);
+        block(machine, "tcp", first, last);
+    }
+
+    /** The same for one protocol. */
+    public void block(int machine, String protocol, int first, int last) throws IOException {
         List<String> command = new ArrayList<>(List.of("ip", "-n", space(machine), "rule", "add", "pref", WALL));
-        command.addAll(List.of("iif", "wire", "ipproto", "udp", "dport", first + "-" + last, "blackhole"));
+        command.addAll(List.of("iif", "wire", "ipproto", protocol, "dport", first + "-" + last, "blackhole"));
         run(command.toArray(String[]::new));
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +15,7 @@ import org.steelworks.core.testkit.Faults;
 /**
  * A firewall lets the control link of a machine through, and not its data plane.
  *
- * <p>The short forms, without a lab, are {@code LinkWatchTest} and {@code SlotTableTest}.
+ * <p>The short forms, without a lab, are {@code LinkWatchTest}, {@code PeerRouteTest} and {@code SlotTableTest}.
  */
 @Tag("long")
 @Faults(42)
@@ -39,6 +40,27 @@ class FirewallSystemTest {
             assertThat(run.dir().resolve("events.jsonl")).content().contains(why);
             long before = run.steps();
             await("the run goes on").atMost(LabRun.DEADLINE).until(() -> run.steps() > before + 100);
+        }
+    }
+
+    @Test
+    void shouldTrainOverUdpWhereTcpIsDroppedAndSaySo() throws Exception {
+        try (LabRun lab = new LabRun(dir.resolve("lab"))) {
+            lab.lab().add();
+            lab.lab().lab().block(lab.lab().add(), "tcp", 7710, 7711);
+            Path recipe = lab.drillRun();
+            TrainedRun run = lab.submit(recipe);
+            Path events = run.dir().resolve("events.jsonl");
+
+            String why = "TCP port 7711 of 10.77.0.2 cannot be used from 10.77.0.1 (no answer within 3 s)";
+            await("an event says why")
+                    .atMost(LabRun.DEADLINE)
+                    .until(() ->
+                            Files.exists(events) && Files.readString(events).contains(why));
+            new WatchedRun(List.of(run)).calmWith(2);
+
+            assertThat(events).content().containsOnlyOnce(why);
+            lab.stopAndCompare(List.of(run), recipe, dir.resolve("calm"));
         }
     }
 }

@@ -31,7 +31,7 @@ class NatSystemTest {
             table ip nat {
               chain inbound {
                 type nat hook prerouting priority -100
-                ip saddr != 192.168.$1.2 ip daddr $2 tcp dport { 7600, 7701, 7801 } dnat to 192.168.$1.2
+                ip saddr != 192.168.$1.2 ip daddr $2 tcp dport { 7600, 7701, 7711, 7801 } dnat to 192.168.$1.2
                 ip saddr != 192.168.$1.2 ip daddr $2 udp dport 7710-7711 dnat to 192.168.$1.2
               }
               chain outbound {
@@ -79,6 +79,12 @@ class NatSystemTest {
             // plain HTTP keeps the same port on the control node's loopback
             output(steel(lab, CONTROL, "submit", recipe, "--dir", trained.dir(), "--set", "cluster.workers.min=2"), 0);
             run.calmWith(2);
+            for (int machine : List.of(CONTROL, WORKER)) {
+                ProcessBuilder sockets = new ProcessBuilder("ss", "-Htn", "state", "established", "sport = :7711");
+                assertThat(output(lab.on(machine, sockets), 0))
+                        .as("gradients arrive over TCP")
+                        .contains(":7711");
+            }
 
             output(steel(lab, CONTROL, "stop", "pretrain-0001"), 0);
             run.until("it ends", trained::stopped);

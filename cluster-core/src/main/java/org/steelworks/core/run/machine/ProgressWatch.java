@@ -1,9 +1,11 @@
 package org.steelworks.core.run.machine;
 
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.steelworks.core.generation.BlameRule;
 import org.steelworks.core.generation.Generation;
@@ -35,6 +37,9 @@ final class ProgressWatch {
     private final RepeatedGenerations repeats = new RepeatedGenerations();
     /** The newest heartbeat of each member of the newest generation. */
     private final Map<Member, StepNotice.Heartbeat> beats = new TreeMap<>();
+
+    /** Machines that were reported as unreachable over TCP; each is named once. */
+    private final Set<String> withoutTcp = new HashSet<>();
 
     private StragglerRule stragglers = new StragglerRule();
     /** Last step that the newest generation is known to have decided. */
@@ -125,6 +130,11 @@ final class ProgressWatch {
             onHeartbeat(member, beat, current, nowNs);
         } else if (current && notice instanceof StepNotice.Computed computed) {
             onComputed(member, computed);
+        } else if (current && notice instanceof StepNotice.WithoutTcp blocked) {
+            Member peer = generations.members().get(blocked.peer());
+            if (withoutTcp.add(peer.worker().node())) {
+                notices.about(Type.NETWORK, peer, blocked.reason());
+            }
         }
     }
 

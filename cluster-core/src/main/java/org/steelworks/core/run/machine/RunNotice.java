@@ -41,7 +41,8 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         REPEATING,
         VALIDATED,
         ENDED,
-        FAILED;
+        FAILED,
+        NETWORK;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

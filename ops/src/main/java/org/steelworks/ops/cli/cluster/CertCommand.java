@@ -80,7 +80,7 @@ public final class CertCommand implements Runnable {
         @Option(
                 names = "--data-port",
                 paramLabel = "P",
-                description = "First UDP port for data. The node uses one port, plus one per worker"
+                description = "First port for data, UDP and TCP. The node uses one port, plus one per worker"
                         + " (default: ${DEFAULT-VALUE}).")
         private int dataPort = 7710;
     }

@@ -32,7 +32,8 @@ final class InvitationOptions {
     @Option(
             names = "--data-port",
             paramLabel = "P",
-            description = "With an invitation: first UDP port for data, 0 for any free ports (default: 7710).")
+            description =
+                    "With an invitation: first port for data (UDP and TCP), 0 for any free ports (default: 7710).")
     private Integer dataPort;
 
     /** @param dir of the node, or null */

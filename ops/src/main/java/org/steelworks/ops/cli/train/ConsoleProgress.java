@@ -24,6 +24,7 @@ final class ConsoleProgress implements JobFollower.Listener {
             "differs",
             "slow",
             "steady",
+            "network",
             "checkpoint_failed",
             "data_added",
             "data_mixed",

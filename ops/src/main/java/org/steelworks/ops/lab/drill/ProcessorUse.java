@@ -7,7 +7,7 @@ import org.steelworks.core.spec.Keyed;
 public enum ProcessorUse implements Keyed {
     KERNELS("kernels", "steel-device", "steel-reduce"),
     /** A shared media driver's thread has the name of its folder. */
-    DATA_PLANE("data plane", "steel-agent", "feed-", "/", "driver-", "sender", "receiver"),
+    DATA_PLANE("data plane", "steel-agent", "steel-tcp", "feed-", "/", "driver-", "sender", "receiver"),
     COMPILERS("JVM compilers", "C1 Compiler", "C2 Compiler"),
     /** The main thread ends once a process is up. */
     START("start of processes", "java"),

@@ -174,6 +174,7 @@ record Words(Language language) {
                             "differs" -> "bad";
                     case "overdue",
                             "slow",
+                            "network",
                             "waiting",
                             "chapter",
                             "node_refused",

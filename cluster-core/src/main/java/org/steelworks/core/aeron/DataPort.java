@@ -1,0 +1,47 @@
+package org.steelworks.core.aeron;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.ServerSocketChannel;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.tcp.TcpTransport;
+
+/** A process's data port. A worker has one port number for UDP and TCP. */
+final class DataPort {
+    private static final Logger LOG = LoggerFactory.getLogger(DataPort.class);
+    private static final int TRIES = 16;
+
+    private DataPort() {}
+
+    /** Where to listen for what is sent to an advertised {@code host:port}. */
+    static String local(String advertised, AeronSettings settings) {
+        return settings.bind().isEmpty() ? advertised : settings.bind() + portOf(advertised);
+    }
+
+    /** The port of {@code host:port}, with its colon. */
+    static String portOf(String address) {
+        return address.substring(address.lastIndexOf(':'));
+    }
+
+    /** Replaces port 0 by a number that is free for both protocols. If none is found, the media driver chooses or reports the cause. */
+    static Endpoint forBothProtocols(Endpoint inbox, AeronSettings settings) {
+        if (!inbox.udp().endsWith(":0")) {
+            return inbox;
+        }
+        InetSocketAddress any = TcpTransport.socketAddress(local(inbox.udp(), settings));
+        for (int i = 0; i < TRIES && !any.isUnresolved(); i++) {
+            try (ServerSocketChannel tcp = ServerSocketChannel.open();
+                    DatagramChannel udp = DatagramChannel.open()) {
+                int port = tcp.bind(any).socket().getLocalPort();
+                udp.bind(new InetSocketAddress(any.getAddress(), port));
+                String host = inbox.udp().substring(0, inbox.udp().lastIndexOf(':'));
+                return new Endpoint(inbox.machine(), inbox.stream(), host + ":" + port);
+            } catch (IOException e) {
+                LOG.debug("a port of {} is not free for both TCP and UDP", any, e);
+            }
+        }
+        return inbox;
+    }
+}

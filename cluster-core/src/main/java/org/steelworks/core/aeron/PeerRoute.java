@@ -1,0 +1,174 @@
+package org.steelworks.core.aeron;
+
+import java.util.function.Predicate;
+import org.steelworks.core.aeron.DataPlaneCounters.Counter;
+import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.tcp.TcpLink;
+import org.steelworks.core.tcp.TcpTransport;
+
+/**
+ * The links to one peer. There is always an Aeron stream. Between workers of different machines that stream is small, and bulk items
+ * take the best link that is open at the moment: TCP, a large stream that exists only while TCP is unusable, or the small stream. No
+ * item waits for a link to open. One thread.
+ */
+final class PeerRoute {
+    private final PeerId peer;
+    private final Endpoint endpoint;
+    private final SenderContext context;
+    private final PeerLink stream;
+    /** Of the large stream; null if {@link #stream} is large itself. */
+    private final StreamPlan.Route largeRoute;
+    /** Null if this process does not use TCP. */
+    private final TcpTransport transport;
+
+    /** Null until bulk items are expected or sent. */
+    private TcpLink tcp;
+
+    private PeerLink large;
+
+    /** @param worker whether this process is a worker; the feed sends token blocks, which need a large stream */
+    PeerRoute(
+            PeerId peer,
+            Endpoint endpoint,
+            StreamPlan.Route route,
+            SenderContext context,
+            boolean worker,
+            TcpTransport transport,
+            long nowNs) {
+        boolean small = worker && !route.shared();
+        this.peer = peer;
+        this.endpoint = endpoint;
+        this.context = context;
+        this.transport = transport;
+        this.largeRoute = small ? route : null;
+        this.stream = new PeerLink(
+                peer, endpoint, small ? StreamPlan.small(endpoint, context.settings()) : route, context, nowNs);
+    }
+
+    PeerLink stream() {
+        return stream;
+    }
+
+    /** @param peers that get bulk items from this process over the network */
+    void openBulk(int peers, long nowNs) {
+        if (largeRoute != null && transport == null) {
+            openLarge(nowNs);
+        } else if (largeRoute != null && tcp == null) {
+            tcp = transport.link(endpoint.udp(), endpoint.stream(), peers);
+        }
+    }
+
+    private void openLarge(long nowNs) {
+        if (large == null) {
+            large = new PeerLink(peer, endpoint, largeRoute, context, nowNs);
+        }
+    }
+
+    void closeBulk(boolean revoke, long nowNs) {
+        TcpLink closing = tcp;
+        tcp = null;
+        if (closing != null) {
+            closing.close();
+        }
+        closeLarge(revoke, nowNs);
+    }
+
+    private void closeLarge(boolean revoke, long nowNs) {
+        PeerLink closing = large;
+        large = null;
+        if (closing != null) {
+            closing.close(revoke, nowNs);
+        }
+    }
+
+    boolean usesTcp() {
+        return tcp != null && tcp.isOpen();
+    }
+
+    /** See {@link TcpLink#outage}. */
+    String tcpOutage() {
+        return tcp == null ? "" : tcp.outage();
+    }
+
+    boolean has(FrameKey key) {
+        return stream.has(key) || (large != null && large.has(key)) || (tcp != null && tcp.has(key));
+    }
+
+    int queued() {
+        return stream.queued() + (large == null ? 0 : large.queued()) + (tcp == null ? 0 : tcp.queued());
+    }
+
+    SendResult send(PendingSend item, int burst, long nowNs) {
+        if (largeRoute == null || !item.key().kind().bulk()) {
+            return stream.send(item, burst, nowNs);
+        }
+        if (has(item.key())) {
+            item.end(SendListener.Outcome.DROPPED);
+            return SendResult.SENT;
+        }
+        openBulk(Integer.MAX_VALUE, nowNs);
+        if (usesTcp()) {
+            return sendOverTcp(item);
+        }
+        if (!tcpOutage().isEmpty()) {
+            openLarge(nowNs);
+        }
+        return (large != null && large.connected() ? large : stream).send(item, burst, nowNs);
+    }
+
+    private SendResult sendOverTcp(PendingSend item) {
+        DataPlaneCounters counters = context.counters();
+        if (tcp.queued() >= context.settings().queuedItems()) {
+            counters.add(Counter.BACK_PRESSURED, 1);
+            return SendResult.BACK_PRESSURED;
+        }
+        tcp.send(item.key(), item.bytes(), delivered -> {
+            counters.add(delivered ? Counter.ITEMS_OUT : Counter.DROPPED_ITEMS, 1);
+            counters.add(Counter.TCP_BYTES_OUT, delivered ? item.itemLength() : 0);
+            item.end(delivered ? SendListener.Outcome.LOGGED : SendListener.Outcome.DROPPED);
+        });
+        return SendResult.SENT;
+    }
+
+    int doWork(int burst, long nowNs) {
+        if (tcp != null) {
+            tcp.doWork(nowNs);
+        }
+        if (usesTcp()) {
+            moveToTcp(stream);
+        }
+        if (usesTcp() && large != null) {
+            moveToTcp(large);
+            if (large.queued() == 0) {
+                closeLarge(false, nowNs);
+            }
+        }
+        return stream.doWork(burst, nowNs) + (large == null ? 0 : large.doWork(burst, nowNs));
+    }
+
+    private void moveToTcp(PeerLink link) {
+        if (link.queued() == 0) {
+            return;
+        }
+        for (PendingSend item : link.withdrawBulk()) {
+            if (sendOverTcp(item) != SendResult.SENT) {
+                item.end(SendListener.Outcome.DROPPED);
+            }
+        }
+    }
+
+    void cancel(Predicate<FrameKey> which) {
+        stream.cancel(which);
+        if (large != null) {
+            large.cancel(which);
+        }
+        if (tcp != null) {
+            tcp.cancel(which);
+        }
+    }
+
+    void close(boolean revoke, long nowNs) {
+        stream.close(revoke, nowNs);
+        closeBulk(revoke, nowNs);
+    }
+}

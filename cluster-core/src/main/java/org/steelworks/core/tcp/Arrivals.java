@@ -1,0 +1,92 @@
+package org.steelworks.core.tcp;
+
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.steelworks.core.frame.FrameKey;
+
+/**
+ * The items that all incoming connections are receiving. An item has one writer at a time, even if two peers send it. Otherwise the
+ * slower transfer could write into memory that already belongs to a later step.
+ */
+final class Arrivals {
+    private final TcpSink sink;
+    private final Executor owner;
+    private final int maxConnections;
+    private final AtomicInteger connections = new AtomicInteger();
+    private final AtomicLong reads = new AtomicLong();
+    /** By {@link FrameKey#fromAnybody}. Owner's thread. */
+    private final Map<FrameKey, Arrival> granted = new HashMap<>();
+
+    Arrivals(TcpSink sink, Executor owner, int maxConnections) {
+        this.sink = sink;
+        this.owner = owner;
+        this.maxConnections = maxConnections;
+    }
+
+    // ---- the connections' threads
+
+    /** Counts a connection until {@link #leave}, and returns whether it is within the limit. */
+    boolean admit() {
+        return connections.incrementAndGet() <= maxConnections;
+    }
+
+    void leave() {
+        connections.decrementAndGet();
+    }
+
+    /** Asks the owner for memory, and then calls {@code answered} on the owner's thread. */
+    void offer(Arrival arrival, Runnable answered) {
+        owner.execute(() -> {
+            ByteBuffer memory = isReceiving(arrival.key) ? null : sink.destination(arrival.key, arrival.total);
+            if (memory != null) {
+                granted.put(arrival.key.fromAnybody(), arrival);
+                arrival.grant(memory);
+            }
+            answered.run();
+        });
+    }
+
+    void progressed() {
+        reads.incrementAndGet();
+    }
+
+    void ended(Arrival arrival, boolean complete) {
+        owner.execute(() -> end(arrival, complete));
+    }
+
+    // ---- the owner's thread
+
+    private void end(Arrival arrival, boolean complete) {
+        if (!granted.remove(arrival.key.fromAnybody(), arrival)) {
+            return;
+        }
+        if (complete) {
+            sink.onComplete(arrival.key, arrival.revoke());
+        } else {
+            sink.onAbandoned(arrival.key, arrival.revoke());
+        }
+    }
+
+    boolean isReceiving(FrameKey key) {
+        return !granted.isEmpty() && granted.containsKey(key.fromAnybody());
+    }
+
+    void abandon(Predicate<FrameKey> which) {
+        for (Arrival arrival : List.copyOf(granted.values())) {
+            if (which.test(arrival.key)) {
+                end(arrival, false);
+            }
+        }
+    }
+
+    /** Reads that brought wanted bytes since the last call. */
+    long takeReads() {
+        return reads.getAndSet(0);
+    }
+}

@@ -1,0 +1,124 @@
+package org.steelworks.core.tcp;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The start of a connection. Both ends prove that they have the cluster's secret, and derive keys that no other connection has.
+ *
+ * <pre>
+ * receiver: greeting = magic (8) | receiver's random number (16)
+ * sender:   request  = sender's random number (16) | proof (32)
+ * receiver: answer   = proof (32), or zeros if it refuses the request
+ * </pre>
+ *
+ * A proof is an HMAC-SHA256 of its author's role, both random numbers and the stream id of the receiving process. A recorded
+ * handshake is therefore useless on another connection. A cluster without a secret uses a public one, which proves nothing.
+ */
+final class Handshake {
+    private static final byte[] MAGIC = "STEELTC1".getBytes(StandardCharsets.US_ASCII);
+    private static final int RANDOM = 16;
+    private static final int PROOF = 32;
+
+    static final int GREETING = MAGIC.length + RANDOM;
+    static final int REQUEST = RANDOM + PROOF;
+    static final int ANSWER = PROOF;
+
+    private static final List<SecretKeySpec> PUBLIC = List.of(new SecretKeySpec(MAGIC, "HmacSHA256"));
+    private static final SecureRandom SOURCE = new SecureRandom();
+
+    private static final byte SENDER = 1;
+    private static final byte RECEIVER = 2;
+    private static final byte RECORDS = 3;
+
+    private final Supplier<List<SecretKeySpec>> secrets;
+    private final int stream;
+    private final byte[] ofReceiver = new byte[RANDOM];
+    private final byte[] ofSender = new byte[RANDOM];
+
+    /**
+     * @param secrets the cluster's current secrets, or an empty list
+     * @param stream id of the receiving process
+     */
+    Handshake(Supplier<List<SecretKeySpec>> secrets, int stream) {
+        this.secrets = secrets;
+        this.stream = stream;
+    }
+
+    ByteBuffer greeting() {
+        SOURCE.nextBytes(ofReceiver);
+        return ByteBuffer.allocate(GREETING).put(MAGIC).put(ofReceiver).flip();
+    }
+
+    ByteBuffer request(ByteBuffer greeting) throws IOException {
+        if (!greeting.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
+            throw new IOException("another program listens on that port");
+        }
+        greeting.get(MAGIC.length, ofReceiver);
+        SOURCE.nextBytes(ofSender);
+        return ByteBuffer.allocate(REQUEST).put(ofSender).put(proof(SENDER)).flip();
+    }
+
+    boolean accepts(ByteBuffer request) {
+        request.get(0, ofSender);
+        return isProof(SENDER, request, RANDOM);
+    }
+
+    ByteBuffer answer(boolean accepted) {
+        return ByteBuffer.wrap(accepted ? proof(RECEIVER) : new byte[ANSWER]);
+    }
+
+    void verify(ByteBuffer answer) throws IOException {
+        if (!isProof(RECEIVER, answer, 0)) {
+            throw new IOException("the process at that port has another data key, or is another worker");
+        }
+    }
+
+    /** The protection of this connection's records, once the handshake is complete. */
+    RecordSeal seal() {
+        return secrets.get().isEmpty()
+                ? null
+                : new RecordSeal(secrets, (secret, epoch) -> new SecretKeySpec(mac(secret, RECORDS, epoch), "AES"));
+    }
+
+    private List<SecretKeySpec> current() {
+        List<SecretKeySpec> now = secrets.get();
+        return now.isEmpty() ? PUBLIC : now;
+    }
+
+    private byte[] proof(byte role) {
+        return mac(current().get(0), role, 0);
+    }
+
+    private boolean isProof(byte role, ByteBuffer message, int offset) {
+        byte[] given = new byte[PROOF];
+        message.get(offset, given);
+        return current().stream().anyMatch(secret -> MessageDigest.isEqual(given, mac(secret, role, 0)));
+    }
+
+    /** The input is longer than the salts from which UDP frames derive their keys, so the two never share a key. */
+    private byte[] mac(SecretKeySpec secret, byte purpose, long epoch) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(secret);
+            mac.update(MAGIC);
+            mac.update(purpose);
+            mac.update(ofReceiver);
+            mac.update(ofSender);
+            return mac.doFinal(ByteBuffer.allocate(Integer.BYTES + Long.BYTES)
+                    .putInt(stream)
+                    .putLong(epoch)
+                    .array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime has no HMAC-SHA256", e);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package org.steelworks.core.tcp;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Selector;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+
+/**
+ * A thread that serves non-blocking sockets. Its handlers measure time in ticks, so a pause of this process counts against no peer.
+ * {@link #execute} and {@link #close} are for any thread, and the rest is for this one.
+ */
+final class IoThread implements AutoCloseable {
+    static final int TICKS_PER_SECOND = 10;
+
+    private static final long TICK_MS = 1000 / TICKS_PER_SECOND;
+    private static final long CLOSE_MS = 5000;
+
+    /** The owner of a socket. An exception closes it. */
+    interface Handler {
+        void onReady() throws IOException;
+
+        void onTick() throws IOException;
+
+        /** Idempotent. */
+        void close(String why);
+    }
+
+    /** Work on a handler's socket. */
+    interface Action {
+        void run() throws IOException;
+    }
+
+    private final Selector selector;
+    private final Thread thread;
+    /** A connection has at most a few tasks here at a time. */
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    private final Set<Handler> handlers = new LinkedHashSet<>();
+    private volatile boolean running = true;
+
+    /** @param fatal told of an error that ended the thread */
+    IoThread(String name, Consumer<Throwable> fatal) {
+        try {
+            this.selector = Selector.open();
+        } catch (IOException e) {
+            throw new UncheckedIOException("the TCP thread " + name + " cannot be started: " + e.getMessage(), e);
+        }
+        this.thread = new Thread(() -> run(fatal), name);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    Selector selector() {
+        return selector;
+    }
+
+    void add(Handler handler) {
+        handlers.add(handler);
+    }
+
+    void remove(Handler handler) {
+        handlers.remove(handler);
+    }
+
+    void execute(Handler handler, Action action) {
+        tasks.add(() -> attempt(handler, action));
+        selector.wakeup();
+    }
+
+    private static void attempt(Handler handler, Action action) {
+        try {
+            action.run();
+        } catch (IOException e) {
+            handler.close(Objects.requireNonNullElse(e.getMessage(), "the connection was closed"));
+        }
+    }
+
+    private void run(Consumer<Throwable> fatal) {
+        try (selector) {
+            long tickedNs = System.nanoTime();
+            while (running) {
+                selector.select(
+                        key -> {
+                            if (key.isValid() && key.attachment() instanceof Handler handler) {
+                                attempt(handler, handler::onReady);
+                            }
+                        },
+                        TICK_MS);
+                runTasks();
+                if (System.nanoTime() - tickedNs >= TICK_MS * 1_000_000) {
+                    tickedNs = System.nanoTime();
+                    tick();
+                }
+            }
+            runTasks();
+            List.copyOf(handlers).forEach(handler -> handler.close("this worker is stopping"));
+        } catch (Throwable e) {
+            fatal.accept(e);
+        }
+    }
+
+    private void runTasks() {
+        for (int left = tasks.size(); left > 0; left--) {
+            tasks.remove().run();
+        }
+    }
+
+    private void tick() {
+        for (Handler handler : List.copyOf(handlers)) {
+            if (handlers.contains(handler)) {
+                attempt(handler, handler::onTick);
+            }
+        }
+    }
+
+    /** Closes all sockets and waits for the thread. */
+    @Override
+    public void close() {
+        running = false;
+        selector.wakeup();
+        try {
+            thread.join(CLOSE_MS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

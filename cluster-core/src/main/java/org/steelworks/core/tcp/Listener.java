@@ -1,0 +1,160 @@
+package org.steelworks.core.tcp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A worker's TCP port. It has its own thread, so connections that have not authenticated never delay a transfer. Each of them holds a
+ * socket and a few hundred bytes, for a limited time, and a new one displaces the oldest.
+ */
+final class Listener implements IoThread.Handler {
+    static final int MAX_UNAUTHENTICATED = 256;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+    private static final int HANDSHAKE_TICKS = 10 * IoThread.TICKS_PER_SECOND;
+    private static final int BACKLOG = 1024;
+
+    private final IoThread thread;
+    private final InetSocketAddress address;
+    private final Supplier<Handshake> handshakes;
+    private final BiConsumer<SocketChannel, RecordSeal> authenticated;
+    private final Runnable refused;
+    private final Set<Caller> callers = new LinkedHashSet<>();
+    /** Null while the port cannot be opened. */
+    private ServerSocketChannel server;
+
+    private boolean warned;
+
+    /** @param bound the open port, or null to open it as soon as that is possible */
+    Listener(
+            IoThread thread,
+            InetSocketAddress address,
+            ServerSocketChannel bound,
+            Supplier<Handshake> handshakes,
+            BiConsumer<SocketChannel, RecordSeal> authenticated,
+            Runnable refused) {
+        this.thread = thread;
+        this.address = address;
+        this.server = bound;
+        this.handshakes = handshakes;
+        this.authenticated = authenticated;
+        this.refused = refused;
+    }
+
+    /** A restarted worker can bind its port while connections of its predecessor are still closing. */
+    static ServerSocketChannel bind(InetSocketAddress address) throws IOException {
+        if (address.isUnresolved()) {
+            throw new IOException("the name cannot be resolved");
+        }
+        ServerSocketChannel server = ServerSocketChannel.open();
+        try {
+            server.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            server.configureBlocking(false);
+            return server.bind(address, BACKLOG);
+        } catch (IOException e) {
+            server.close();
+            throw e;
+        }
+    }
+
+    void start() throws IOException {
+        thread.add(this);
+        onTick();
+    }
+
+    @Override
+    public void onTick() throws IOException {
+        if (server == null) {
+            server = bind(address);
+        }
+        server.register(thread.selector(), SelectionKey.OP_ACCEPT, this);
+    }
+
+    @Override
+    public void onReady() throws IOException {
+        SocketChannel socket = server.accept();
+        if (socket == null) {
+            return;
+        }
+        if (callers.size() == MAX_UNAUTHENTICATED) {
+            callers.iterator().next().close("too many connections have not authenticated");
+        }
+        Caller caller = new Caller();
+        callers.add(caller);
+        try {
+            caller.attach(socket, SelectionKey.OP_READ);
+            caller.writeWhole(caller.handshake.greeting());
+        } catch (IOException e) {
+            caller.close(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The next tick opens the port again. */
+    @Override
+    public void close(String why) {
+        if (server == null && !warned) {
+            warned = true;
+            LOG.warn("cannot listen on TCP port {} ({}): gradients arrive over UDP until it is free", address, why);
+        }
+        try {
+            if (server != null) {
+                server.close();
+            }
+        } catch (IOException e) {
+            LOG.debug("the TCP port {} was not closed cleanly", address, e);
+        }
+        server = null;
+    }
+
+    /** A connection that has not authenticated yet. */
+    private final class Caller extends Connection {
+        private final Handshake handshake = handshakes.get();
+        private final ByteBuffer request = ByteBuffer.allocate(Handshake.REQUEST);
+        private int ticks;
+
+        Caller() {
+            super(Listener.this.thread);
+        }
+
+        @Override
+        public void onReady() throws IOException {
+            read(request);
+            if (request.hasRemaining()) {
+                return;
+            }
+            boolean accepted = handshake.accepts(request);
+            writeWhole(handshake.answer(accepted));
+            if (!accepted) {
+                // lets the refusal reach the sender
+                channel().setOption(StandardSocketOptions.SO_LINGER, -1);
+                throw new IOException("the sender has another data key, or wants another worker");
+            }
+            callers.remove(this);
+            authenticated.accept(detach(), handshake.seal());
+        }
+
+        @Override
+        public void onTick() throws IOException {
+            if (++ticks > HANDSHAKE_TICKS) {
+                throw new IOException("the sender did not authenticate in time");
+            }
+        }
+
+        @Override
+        void onClosed(String why) {
+            callers.remove(this);
+            refused.run();
+        }
+    }
+}

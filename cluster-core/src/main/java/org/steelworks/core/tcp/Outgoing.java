@@ -1,0 +1,226 @@
+package org.steelworks.core.tcp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.steelworks.core.frame.FrameKind;
+
+/**
+ * The sending end of a connection. Items leave in order, but a step's items overtake optimizer state between two records. An item is
+ * done when the receiver has acknowledged its last byte. Acknowledgements are not authenticated: a forged one only causes a repair.
+ */
+final class Outgoing extends Connection {
+    private static final int CONNECT_SECONDS = 3;
+
+    /** Called on the connection's thread. */
+    interface Observer {
+        void onOpen();
+
+        void onDelivered(Departure item);
+
+        void onClosed(String why);
+    }
+
+    private enum State {
+        CONNECTING,
+        AWAITING_GREETING,
+        AWAITING_ANSWER,
+        OPEN
+    }
+
+    private final Handshake handshake;
+    private final Observer observer;
+    private final Queue<Departure> stepItems = new ConcurrentLinkedQueue<>();
+    private final Queue<Departure> stateItems = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean signalled = new AtomicBoolean();
+    private final Deque<Departure> unacknowledged = new ArrayDeque<>();
+
+    private State state = State.CONNECTING;
+    private ByteBuffer input = ByteBuffer.allocate(Handshake.GREETING);
+    private RecordSeal seal;
+    private ByteBuffer sealedBody;
+    /** Header and body of the record that is being written, or null. */
+    private ByteBuffer[] record;
+
+    private long records;
+    private long produced;
+    private long acknowledged;
+    private int idleTicks;
+
+    Outgoing(IoThread thread, Handshake handshake, Observer observer) {
+        super(thread);
+        this.handshake = handshake;
+        this.observer = observer;
+    }
+
+    /** Any thread. */
+    void connect(InetSocketAddress address) {
+        thread.execute(this, () -> {
+            if (isClosed()) {
+                return;
+            }
+            if (address.isUnresolved()) {
+                throw new IOException("the name cannot be resolved");
+            }
+            attach(SocketChannel.open(), SelectionKey.OP_CONNECT);
+            channel().connect(address);
+            onReady();
+        });
+    }
+
+    /** Any thread. */
+    void disconnect() {
+        thread.execute(this, () -> close("the link is not needed any more"));
+    }
+
+    /** Any thread, once the connection is open. */
+    void send(Departure item) {
+        (item.key.kind() == FrameKind.STATE ? stateItems : stepItems).add(item);
+        if (signalled.compareAndSet(false, true)) {
+            thread.execute(this, () -> {
+                signalled.set(false);
+                if (!isClosed()) {
+                    write();
+                }
+            });
+        }
+    }
+
+    @Override
+    public void onReady() throws IOException {
+        if (state == State.CONNECTING) {
+            if (!channel().finishConnect()) {
+                return;
+            }
+            state = State.AWAITING_GREETING;
+            waitFor(SelectionKey.OP_READ);
+        }
+        while (read(input) > 0 && !input.hasRemaining()) {
+            onMessage();
+        }
+        if (state == State.OPEN) {
+            write();
+        }
+    }
+
+    private void onMessage() throws IOException {
+        if (state == State.AWAITING_GREETING) {
+            writeWhole(handshake.request(input));
+            input = ByteBuffer.allocate(Handshake.ANSWER);
+            state = State.AWAITING_ANSWER;
+        } else if (state == State.AWAITING_ANSWER) {
+            handshake.verify(input);
+            seal = handshake.seal();
+            input = ByteBuffer.allocate(Long.BYTES);
+            state = State.OPEN;
+            idleTicks = 0;
+            observer.onOpen();
+        } else {
+            onAcknowledged(input.clear().getLong(0));
+        }
+    }
+
+    private void onAcknowledged(long bytes) throws IOException {
+        if (bytes <= acknowledged || bytes > produced) {
+            throw new IOException("an acknowledgement is damaged");
+        }
+        acknowledged = bytes;
+        idleTicks = 0;
+        while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().end <= bytes) {
+            observer.onDelivered(unacknowledged.removeFirst());
+        }
+    }
+
+    private void write() throws IOException {
+        for (int i = 0; i < BURST; i++) {
+            if (record == null && !nextRecord()) {
+                waitFor(SelectionKey.OP_READ);
+                return;
+            }
+            channel().write(record);
+            if (record[0].hasRemaining() || record[1].hasRemaining()) {
+                break;
+            }
+            record = null;
+        }
+        waitFor(SelectionKey.OP_READ | SelectionKey.OP_WRITE);
+    }
+
+    /** Returns false if nothing is queued. */
+    private boolean nextRecord() {
+        while (record == null) {
+            Queue<Departure> queue = stepItems.isEmpty() ? stateItems : stepItems;
+            Departure item = queue.peek();
+            if (item == null) {
+                return false;
+            }
+            if (item.isCancelled() || append(item)) {
+                queue.remove();
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Makes the item's next record, and returns whether it is the last one. An unencrypted body is written from the
+     * owner's memory. If the item is cancelled and overwritten later, the body no longer matches its checksum.
+     */
+    private boolean append(Departure item) {
+        int total = item.bytes.capacity();
+        int length = Math.min(RecordHeader.MAX_BODY, total - item.sent);
+        ByteBuffer body = item.bytes.slice(item.sent, length);
+        int checksum = 0;
+        if (seal == null) {
+            checksum = RecordHeader.checksum(body);
+        } else {
+            body = encrypted(body);
+        }
+        if (item.isCancelled()) {
+            // The owner may have overwritten what was read. The record leaves empty, because its nonces are used up.
+            body.limit(0);
+            length = 0;
+            checksum = 0;
+        }
+        byte[] header = new RecordHeader(item.key, total, item.sent, length, checksum).encode(records++, seal);
+        record = new ByteBuffer[] {ByteBuffer.wrap(header), body};
+        produced += header.length + body.remaining();
+        item.sent += length;
+        if (item.sent == total) {
+            item.end = produced;
+            unacknowledged.addLast(item);
+        }
+        return item.sent == total;
+    }
+
+    private ByteBuffer encrypted(ByteBuffer body) {
+        if (sealedBody == null) {
+            sealedBody = ByteBuffer.allocateDirect(RecordSeal.sealedLength(RecordHeader.MAX_BODY));
+        }
+        seal.sealBody(records, body, sealedBody.clear());
+        return sealedBody.flip();
+    }
+
+    @Override
+    public void onTick() throws IOException {
+        boolean open = state == State.OPEN;
+        idleTicks = open && acknowledged == produced ? 0 : idleTicks + 1;
+        if (open && idleTicks >= STALL_TICKS) {
+            throw new IOException("the connection stalled for " + STALL_SECONDS + " s");
+        }
+        if (idleTicks >= CONNECT_SECONDS * IoThread.TICKS_PER_SECOND) {
+            throw new IOException("no answer within " + CONNECT_SECONDS + " s");
+        }
+    }
+
+    @Override
+    void onClosed(String why) {
+        observer.onClosed(why);
+    }
+}

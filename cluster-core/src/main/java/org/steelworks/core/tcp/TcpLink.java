@@ -1,0 +1,186 @@
+package org.steelworks.core.tcp;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.frame.FrameKey;
+
+/**
+ * The connections to one peer, each on its own thread. The link is open while all of them are. If one fails, the link drops its items
+ * and connects again later; it never resends by itself. All methods are for the transport's owner, and none waits.
+ */
+public final class TcpLink implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TcpLink.class);
+
+    private static final long FIRST_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long LAST_RETRY_NS = TimeUnit.SECONDS.toNanos(60);
+
+    /** A shorter outage is usually a peer that was killed, and the next generation does not include it. */
+    private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(3);
+
+    /** Learns that an item's memory may be reused. */
+    @FunctionalInterface
+    public interface Done {
+        /** @param delivered whether the peer has read the item; it may still have refused it */
+        void accept(boolean delivered);
+    }
+
+    private final TcpTransport transport;
+    private final String address;
+    private final int stream;
+    private final int width;
+    private final List<Lane> lanes = new ArrayList<>();
+    private final Map<FrameKey, Queued> queued = new HashMap<>();
+    private int openLanes;
+    /** When the link was made, opened or lost. */
+    private long changedNs;
+
+    private long retryAtNs;
+    private long retryNs = FIRST_RETRY_NS;
+    private String failure = "";
+    private boolean closed;
+
+    private record Queued(Departure item, Lane lane) {}
+
+    TcpLink(TcpTransport transport, String address, int stream, int width) {
+        this.transport = transport;
+        this.address = address;
+        this.stream = stream;
+        this.width = width;
+        this.changedNs = transport.nowNs();
+        connect();
+    }
+
+    public boolean isOpen() {
+        return openLanes == width;
+    }
+
+    /** Why the link has been unusable for several seconds; otherwise empty. */
+    public String outage() {
+        return isOpen() || transport.nowNs() - changedNs < OUTAGE_NS ? "" : failure;
+    }
+
+    /** Whether the item is queued here, in a socket buffer or on the network. */
+    public boolean has(FrameKey key) {
+        return queued.containsKey(key);
+    }
+
+    public int queued() {
+        return queued.size();
+    }
+
+    /**
+     * Queues an item that the link does not {@link #has have}, while the link is open.
+     *
+     * @param bytes from position to limit; they must not change while the peer needs them, or until {@code done} is called
+     */
+    public void send(FrameKey key, ByteBuffer bytes, Done done) {
+        Lane emptiest = lanes.get(0);
+        for (Lane lane : lanes) {
+            emptiest = lane.bytes < emptiest.bytes ? lane : emptiest;
+        }
+        Departure item = new Departure(key, bytes.slice(), done);
+        queued.put(key, new Queued(item, emptiest));
+        emptiest.bytes += item.bytes.capacity();
+        emptiest.connection.send(item);
+    }
+
+    /** Drops the items that match. */
+    public void cancel(Predicate<FrameKey> which) {
+        for (Queued one : List.copyOf(queued.values())) {
+            if (which.test(one.item.key)) {
+                one.item.cancel();
+                end(one, false);
+            }
+        }
+    }
+
+    private void end(Queued one, boolean delivered) {
+        if (queued.remove(one.item.key, one)) {
+            one.lane.bytes -= one.item.bytes.capacity();
+            one.item.done.accept(delivered);
+        }
+    }
+
+    /** Connects again when that is due. */
+    public void doWork(long nowNs) {
+        if (lanes.isEmpty() && !closed && nowNs - retryAtNs >= 0) {
+            connect();
+        }
+    }
+
+    private void connect() {
+        for (int i = 0; i < width; i++) {
+            lanes.add(new Lane());
+        }
+        List<Outgoing> connections = lanes.stream().map(lane -> lane.connection).toList();
+        transport.resolve(address, resolved -> connections.forEach(connection -> connection.connect(resolved)));
+    }
+
+    private void fail(String why) {
+        long nowNs = transport.nowNs();
+        if (isOpen()) {
+            LOG.info("the TCP link to {} is lost: {}", address, why);
+            // A link that fails soon after each start is tried less and less often.
+            retryNs = nowNs - changedNs >= LAST_RETRY_NS ? FIRST_RETRY_NS : retryNs;
+            changedNs = nowNs;
+        }
+        failure = why;
+        retryAtNs = nowNs + retryNs;
+        retryNs = Math.min(2 * retryNs, LAST_RETRY_NS);
+        disconnect();
+    }
+
+    private void disconnect() {
+        lanes.forEach(lane -> lane.connection.disconnect());
+        lanes.clear();
+        openLanes = 0;
+        cancel(key -> true);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        disconnect();
+    }
+
+    /** One connection. Its events are handled on the owner's thread, unless the link has dropped it by then. */
+    private final class Lane implements Outgoing.Observer {
+        private final Outgoing connection = new Outgoing(transport.nextSender(), transport.handshake(stream), this);
+        private long bytes;
+
+        private void post(Runnable event) {
+            transport.post(() -> {
+                if (lanes.contains(this)) {
+                    event.run();
+                }
+            });
+        }
+
+        @Override
+        public void onOpen() {
+            post(() -> {
+                openLanes++;
+                if (isOpen()) {
+                    changedNs = transport.nowNs();
+                }
+            });
+        }
+
+        @Override
+        public void onDelivered(Departure item) {
+            post(() -> end(new Queued(item, this), true));
+        }
+
+        @Override
+        public void onClosed(String why) {
+            post(() -> fail(why));
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package org.steelworks.core.tcp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.frame.FrameKey;
+
+/**
+ * A worker's TCP port, its links to peers, and the threads that copy and encrypt for them. An item arrives whole and unchanged, or not
+ * at all.
+ *
+ * <p>All methods are for one thread, the owner. It decides what is sent and accepted, and never touches a socket. When
+ * {@link #doWork} has something to do, the owner is unparked.
+ */
+public final class TcpTransport implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
+
+    /**
+     * @param address {@code host:port} to listen on
+     * @param stream identifies this process among those that have used the port
+     * @param threads that move bytes
+     * @param maxConnections authenticated connections that are accepted at once
+     * @param secrets the cluster's secrets, of which the first encrypts, or an empty list; the same list until they change
+     */
+    public record Settings(
+            String address,
+            int stream,
+            int threads,
+            int maxConnections,
+            Supplier<List<SecretKeySpec>> secrets,
+            LongSupplier nanoClock) {}
+
+    private final Settings settings;
+    /** Bounded by the queued items and the connections: a connection waits for the owner before each item. */
+    private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
+
+    private final List<IoThread> threads = new ArrayList<>();
+    private final IoThread listening;
+    private final Arrivals arrivals;
+    private final AtomicLong refused = new AtomicLong();
+    /** A name server may take seconds to answer. */
+    private final ExecutorService resolver = Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "steel-tcp-resolver");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private volatile Thread owner = Thread.currentThread();
+    private int senderTurn;
+    /** Listening thread. */
+    private int receiverTurn;
+
+    /** Starts the threads. If the port is in use, it is opened as soon as it is free. */
+    public TcpTransport(Settings settings, TcpSink sink) {
+        this.settings = settings;
+        this.arrivals = new Arrivals(sink, this::post, settings.maxConnections);
+        for (int i = 0; i < settings.threads; i++) {
+            threads.add(new IoThread("steel-tcp-" + i, this::onFatal));
+        }
+        this.listening = new IoThread("steel-tcp-listener", this::onFatal);
+        InetSocketAddress address = socketAddress(settings.address);
+        Listener listener = new Listener(
+                listening,
+                address,
+                bindNow(address),
+                () -> handshake(settings.stream),
+                this::receiveFrom,
+                refused::incrementAndGet);
+        listening.execute(listener, listener::start);
+    }
+
+    private static ServerSocketChannel bindNow(InetSocketAddress address) {
+        try {
+            return Listener.bind(address);
+        } catch (IOException e) {
+            LOG.debug("the TCP port {} is not available yet", address, e);
+            return null;
+        }
+    }
+
+    /** Resolves {@code host:port}, which may block. */
+    public static InetSocketAddress socketAddress(String address) {
+        int colon = address.lastIndexOf(':');
+        return new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
+    }
+
+    private void receiveFrom(SocketChannel socket, RecordSeal seal) {
+        receiverTurn = (receiverTurn + 1) % threads.size();
+        Incoming incoming = new Incoming(threads.get(receiverTurn), arrivals, seal);
+        incoming.thread.execute(incoming, () -> incoming.start(socket));
+    }
+
+    private void onFatal(Throwable error) {
+        post(() -> {
+            throw new IllegalStateException("a thread of the TCP transport failed: " + error.getMessage(), error);
+        });
+    }
+
+    /**
+     * Starts to connect to a peer.
+     *
+     * @param stream of the peer's process
+     * @param peers among which the threads are divided
+     */
+    public TcpLink link(String address, int stream, int peers) {
+        return new TcpLink(this, address, stream, (threads.size() - 1) / peers + 1);
+    }
+
+    /** Calls the sink and the items' listeners, and returns the number of events. */
+    public int doWork() {
+        owner = Thread.currentThread();
+        int count = events.size();
+        for (int i = 0; i < count; i++) {
+            events.remove().run();
+        }
+        return count;
+    }
+
+    /** Whether a connection is writing this item, from any sender. Nothing else may write to its memory meanwhile. */
+    public boolean isReceiving(FrameKey key) {
+        return arrivals.isReceiving(key);
+    }
+
+    /** Gives up the partly received items that match. Waits at most for one record that is being written. */
+    public void abandon(Predicate<FrameKey> which) {
+        arrivals.abandon(which);
+    }
+
+    /** Socket reads that brought wanted bytes since the last call. */
+    public long takeReads() {
+        return arrivals.takeReads();
+    }
+
+    /** Connections that ended without having authenticated, since the last call. */
+    public long takeRefusals() {
+        return refused.getAndSet(0);
+    }
+
+    /** Any thread. */
+    void post(Runnable event) {
+        events.add(event);
+        LockSupport.unpark(owner);
+    }
+
+    long nowNs() {
+        return settings.nanoClock.getAsLong();
+    }
+
+    /** Any thread. */
+    Handshake handshake(int stream) {
+        return new Handshake(settings.secrets, stream);
+    }
+
+    IoThread nextSender() {
+        senderTurn = (senderTurn + 1) % threads.size();
+        return threads.get(senderTurn);
+    }
+
+    void resolve(String address, Consumer<InetSocketAddress> then) {
+        resolver.execute(() -> then.accept(socketAddress(address)));
+    }
+
+    /** Closes the port and all connections. */
+    @Override
+    public void close() {
+        resolver.shutdownNow();
+        listening.close();
+        threads.forEach(IoThread::close);
+    }
+}

@@ -1,0 +1,108 @@
+package org.steelworks.core.tcp;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+
+/** A proxy on loopback that does one thing to the sender's bytes on its first connection. Later connections are sound. */
+final class FaultyWire implements AutoCloseable {
+    enum Fault {
+        NONE,
+        /** Forwards about 100 KB/s. */
+        SLOW,
+        STALL,
+        RESET,
+        FLIP,
+        /** Inserts again everything since the handshake. */
+        REPEAT
+    }
+
+    private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final ByteArrayOutputStream seen = new ByteArrayOutputStream();
+
+    /** @param at the number of bytes that pass before the fault */
+    FaultyWire(int targetPort, Fault fault, int at) throws IOException {
+        start(() -> {
+            for (Fault next = fault; !server.isClosed(); next = Fault.NONE) {
+                Socket from = server.accept();
+                Socket to = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+                sockets.addAll(List.of(from, to));
+                Fault now = next;
+                start(() -> forward(from, to, now, at));
+                start(() -> {
+                    try (from) {
+                        to.getInputStream().transferTo(from.getOutputStream());
+                    }
+                });
+            }
+        });
+    }
+
+    int port() {
+        return server.getLocalPort();
+    }
+
+    /** What senders have written. */
+    byte[] seen() {
+        return seen.toByteArray();
+    }
+
+    private void forward(Socket from, Socket to, Fault fault, int at) throws IOException {
+        InputStream in = from.getInputStream();
+        pass(in, to, fault == Fault.NONE ? Long.MAX_VALUE : at, 0);
+        switch (fault) {
+            case NONE, STALL -> {}
+            case SLOW -> pass(in, to, Long.MAX_VALUE, 40_000_000);
+            case RESET -> {
+                to.setSoLinger(true, 0);
+                to.close();
+            }
+            case FLIP -> to.getOutputStream().write(in.read() ^ 4);
+            case REPEAT -> to.getOutputStream().write(seen(), Handshake.REQUEST, at - Handshake.REQUEST);
+        }
+        if (fault == Fault.FLIP || fault == Fault.REPEAT) {
+            pass(in, to, Long.MAX_VALUE, 0);
+        }
+    }
+
+    private void pass(InputStream in, Socket to, long bytes, long pauseNs) throws IOException {
+        byte[] buffer = new byte[4096];
+        for (long left = bytes; left > 0; ) {
+            int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
+            if (read < 0) {
+                return;
+            }
+            seen.write(buffer, 0, read);
+            to.getOutputStream().write(buffer, 0, read);
+            left -= read;
+            LockSupport.parkNanos(pauseNs);
+        }
+    }
+
+    private static void start(IoThread.Action action) {
+        Thread thread = new Thread(() -> {
+            try {
+                action.run();
+            } catch (IOException closed) {
+                // one end has closed its socket
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+}

@@ -1,0 +1,399 @@
+package org.steelworks.core.tcp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.tcp.FaultyWire.Fault;
+import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.InterruptAfter;
+
+/** Real sockets on loopback. */
+@InterruptAfter(90)
+@Faults(41)
+class TcpTransportTest {
+    private static final int STREAM = 7;
+    /** Two whole records and a part of a third. */
+    private static final int ITEM = 600_001;
+
+    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<End> ends = new ArrayList<>();
+    private final List<TcpLink> links = new ArrayList<>();
+    private final List<Boolean> delivered = new ArrayList<>();
+    private long skippedNs;
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable one : open) {
+            one.close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "a"})
+    void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
+        End receiver = new End(secret, 3);
+        TcpLink link = opened(new End(secret, 3), receiver.port);
+        int[] lengths = {0, 1, RecordSeal.PIECE, RecordSeal.PIECE + 1, RecordHeader.MAX_BODY, ITEM};
+
+        for (int i = 0; i < lengths.length; i++) {
+            send(link, key(-1 - i), bytes(lengths[i], 99));
+            send(link, key(i), bytes(lengths[i], i));
+        }
+        await(() -> delivered.size() == 2 * lengths.length && receiver.complete.size() == lengths.length);
+
+        for (int i = 0; i < lengths.length; i++) {
+            assertThat(receiver.complete.get(key(i))).isEqualTo(bytes(lengths[i], i));
+        }
+        assertThat(delivered).containsOnly(true);
+        assertThat(link.queued()).isZero();
+    }
+
+    /** Bytes 48 to 127 are the first header, and byte 300,000 is in the second body. */
+    @ParameterizedTest
+    @CsvSource({
+        "'', RESET, 300000",
+        "a, RESET, 300000",
+        "a, RESET, 100",
+        "'', FLIP, 300000",
+        "a, FLIP, 300000",
+        "'', FLIP, 100",
+        "a, FLIP, 100",
+        "'', REPEAT, 262272",
+        "a, REPEAT, 262400",
+        "a, STALL, 300000"
+    })
+    void shouldCompleteNothingOnABrokenConnectionAndThenConnectAgain(String secret, Fault fault, int at)
+            throws IOException {
+        End receiver = new End(secret, 1);
+        TcpLink link = opened(new End(secret, 1), wire(receiver, fault, at).port());
+
+        send(link, key(1), bytes(ITEM, 1));
+        await(() -> !delivered.isEmpty() && !receiver.transport.isReceiving(key(1)));
+
+        assertThat(delivered).containsExactly(false);
+        assertThat(receiver.complete).isEmpty();
+        await(link::isOpen);
+        send(link, key(1), bytes(ITEM, 1));
+        await(() -> !receiver.complete.isEmpty());
+        assertThat(receiver.complete).containsExactly(Map.entry(key(1), bytes(ITEM, 1)));
+    }
+
+    @Test
+    void shouldKeepASlowConnectionAndCountItsItemAsQueuedUntilItIsRead() throws IOException {
+        End receiver = new End("", 1);
+        TcpLink link = opened(new End("", 1), wire(receiver, Fault.SLOW, 1000).port());
+
+        // one record, which fits the socket buffers and takes longer than the limit for a stall
+        send(link, key(1), bytes(RecordHeader.MAX_BODY, 1));
+        await(() -> !link.has(key(1)));
+
+        assertThat(delivered).containsExactly(true);
+        assertThat(receiver.complete).containsOnlyKeys(key(1));
+        assertThat(receiver.transport.takeReads()).isGreaterThan(1);
+    }
+
+    @Test
+    void shouldRefuseARecordedConnectionAndShowNoPlainText() throws IOException {
+        End receiver = new End("a", 1);
+        FaultyWire wire = wire(receiver, Fault.NONE, 0);
+        TcpLink link = opened(new End("a", 1), wire.port());
+        send(link, key(1), ByteBuffer.wrap("gradient".repeat(100).getBytes(StandardCharsets.US_ASCII)));
+        await(() -> !receiver.complete.isEmpty());
+        receiver.complete.clear();
+
+        socket(receiver).getOutputStream().write(wire.seen());
+        await(() -> receiver.refusals() == 1);
+
+        assertThat(receiver.complete).isEmpty();
+        assertThat(new String(wire.seen(), StandardCharsets.ISO_8859_1)).doesNotContain("gradient");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, b, 7", "a, '', 7", "'', a, 7", "a, a, 8"})
+    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String ofReceiver, String ofSender, int stream) throws IOException {
+        End receiver = new End(ofReceiver, 1);
+        TcpLink link = new End(ofSender, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
+        links.add(link);
+        skippedNs += TimeUnit.SECONDS.toNanos(3);
+
+        await(() -> receiver.refusals() > 0 && !link.outage().isEmpty());
+
+        assertThat(link.isOpen()).isFalse();
+        assertThat(link.outage()).contains("has another data key, or is another worker");
+    }
+
+    @Test
+    void shouldServeAPeerWhileSilentConnectionsExceedTheLimit() throws IOException {
+        End receiver = new End("a", 1);
+        int extra = 20;
+        for (int i = 0; i < Listener.MAX_UNAUTHENTICATED + extra; i++) {
+            socket(receiver);
+        }
+        await(() -> receiver.refusals() >= extra);
+
+        send(opened(new End("a", 1), receiver.port), key(1), bytes(1000, 1));
+        await(() -> !receiver.complete.isEmpty());
+
+        assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(1000, 1));
+    }
+
+    @Test
+    void shouldFollowARotationWithoutLossAndRefuseTheRetiredSecret() throws IOException {
+        End receiver = new End("a", 1);
+        End sender = new End("a", 1);
+        TcpLink link = opened(sender, receiver.port);
+        int bucket = 0;
+        for (String phase : List.of("ab", "ba", "b")) {
+            for (End end : List.of(sender, receiver)) {
+                end.secrets = secrets(phase);
+                send(link, key(++bucket), bytes(1000, bucket));
+                await(() -> link.queued() == 0);
+            }
+        }
+        assertThat(delivered).hasSize(6).containsOnly(true);
+
+        sender.secrets = secrets("a");
+        send(link, key(7), bytes(1000, 7));
+        await(() -> link.queued() == 0);
+
+        assertThat(delivered).endsWith(false);
+        assertThat(receiver.complete).hasSize(6);
+    }
+
+    @Test
+    void shouldChangeTheKeyAfterItsRecordsAndRejectAMovedRecord() throws IOException {
+        List<SecretKeySpec> secrets = secrets("a");
+        List<Long> epochs = new ArrayList<>();
+        RecordSeal.Keys keys = (secret, epoch) -> {
+            epochs.add(epoch);
+            return new SecretKeySpec(ByteBuffer.allocate(32).putLong(epoch).array(), "AES");
+        };
+        RecordSeal seal = new RecordSeal(() -> secrets, keys);
+        RecordHeader header = new RecordHeader(key(1), 0, 0, 0, 0);
+        long last = RecordSeal.RECORDS_PER_KEY - 1;
+        byte[] encoded = {};
+        for (long number = last - 1; number <= last + 2; number++) {
+            seal.sealBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));
+            encoded = header.encode(number, seal);
+        }
+        byte[] newest = encoded;
+
+        assertThat(epochs).containsExactly(0L, 1L);
+        assertThat(RecordHeader.decode(newest, last + 2, seal)).isEqualTo(header);
+        assertThatThrownBy(() -> RecordHeader.decode(newest, last + 1, seal)).hasMessageContaining("out of order");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, -1, 1", "10, 0, -1", "10, 8, 3", "2147483647, 2147483647, 1", "999999, 0, 262145"})
+    void shouldRejectAHeaderThatPointsOutsideItsItem(int total, int offset, int length) {
+        byte[] header = new RecordHeader(key(1), total, offset, length, 0).encode(0, null);
+
+        assertThatThrownBy(() -> RecordHeader.decode(header, 0, null)).hasMessageContaining("invalid kind or length");
+    }
+
+    @Test
+    void shouldWriteNothingOnceAnItemIsAbandonedAndLetOnlyOneSenderWriteIt() throws IOException {
+        End receiver = new End("", 1);
+        TcpLink slow = opened(new End("", 1), wire(receiver, Fault.SLOW, 1000).port());
+        TcpLink fast = opened(new End("", 1), receiver.port);
+        FrameKey ofOther = FrameKey.weights(1, 1, 1, 5, 1);
+        send(slow, key(1), bytes(100_000, 1));
+        await(() -> receiver.transport.isReceiving(key(1)));
+        send(fast, ofOther, bytes(100_000, 1));
+        await(() -> fast.queued() == 0);
+        assertThat(receiver.given).containsOnlyKeys(key(1));
+
+        receiver.transport.abandon(key -> true);
+        ByteBuffer memory = receiver.given.get(key(1)).put(0, new byte[100_000]);
+        await(() -> slow.queued() == 0);
+
+        assertThat(memory).isEqualTo(ByteBuffer.allocate(100_000));
+        assertThat(receiver.complete).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "a"})
+    void shouldNeverDeliverWhatWasOverwrittenAfterCancelling(String secret) throws IOException {
+        End receiver = new End(secret, 1);
+        TcpLink link = opened(new End(secret, 1), receiver.port);
+        Random random = new Random(3);
+        byte[] zeros = new byte[ITEM];
+        for (int bucket = 0; bucket < 30; bucket++) {
+            await(link::isOpen);
+            ByteBuffer memory = bytes(ITEM, bucket);
+            send(link, key(bucket), memory);
+            LockSupport.parkNanos(random.nextInt(400_000));
+            link.cancel(key -> true);
+            memory.put(0, zeros);
+            skippedNs += TimeUnit.MINUTES.toNanos(1);
+        }
+        await(() -> {
+            skippedNs += TimeUnit.MINUTES.toNanos(1);
+            if (link.isOpen() && !link.has(key(30))) {
+                send(link, key(30), bytes(ITEM, 30));
+            }
+            return receiver.complete.containsKey(key(30));
+        });
+
+        receiver.complete.forEach((key, memory) -> assertThat(memory).isEqualTo(bytes(ITEM, key.bucket())));
+    }
+
+    @Test
+    void shouldLetAStepsItemOvertakeOptimizerState() throws IOException {
+        End receiver = new End("", 1);
+        TcpLink link = opened(new End("", 1), receiver.port);
+        FrameKey state = FrameKey.state(1, 1, 1, 0, 1);
+
+        // larger than the socket buffers, which fill while this thread grants no memory
+        send(link, state, ByteBuffer.allocateDirect(48 << 20));
+        send(link, key(2), bytes(ITEM, 2));
+        await(() -> receiver.complete.size() == 2);
+
+        assertThat(receiver.complete.keySet()).containsExactly(key(2), state);
+    }
+
+    @Test
+    void shouldListenOnceItsPortIsFree() throws IOException {
+        End receiver;
+        try (ServerSocket predecessor = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            receiver = new End("", 1, predecessor.getLocalPort());
+        }
+
+        send(opened(new End("", 1), receiver.port), key(1), bytes(10, 1));
+        await(() -> !receiver.complete.isEmpty());
+
+        assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(10, 1));
+    }
+
+    private FaultyWire wire(End to, Fault fault, int at) throws IOException {
+        FaultyWire wire = new FaultyWire(to.port, fault, at);
+        open.add(wire);
+        return wire;
+    }
+
+    private Socket socket(End to) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), to.port);
+        open.add(socket);
+        return socket;
+    }
+
+    private TcpLink opened(End from, int port) {
+        TcpLink link = from.transport.link("127.0.0.1:" + port, STREAM, 1);
+        links.add(link);
+        await(link::isOpen);
+        return link;
+    }
+
+    private void send(TcpLink link, FrameKey key, ByteBuffer bytes) {
+        link.send(key, bytes, delivered::add);
+    }
+
+    private void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime() - deadlineNs).as("waiting for 30 s").isNegative();
+            LockSupport.parkNanos(1_000_000);
+            ends.forEach(end -> end.transport.doWork());
+            links.forEach(link -> link.doWork(nowNs()));
+        }
+    }
+
+    private long nowNs() {
+        return System.nanoTime() + skippedNs;
+    }
+
+    /** Items with a negative bucket are unwanted. */
+    private static FrameKey key(int bucket) {
+        return FrameKey.weights(1, 1, 1, 0, bucket);
+    }
+
+    private static ByteBuffer bytes(int length, long seed) {
+        byte[] bytes = new byte[length];
+        new Random(seed).nextBytes(bytes);
+        return ByteBuffer.allocateDirect(length).put(bytes).flip();
+    }
+
+    /** One secret for each letter. */
+    private static List<SecretKeySpec> secrets(String letters) {
+        return letters.chars()
+                .mapToObj(letter -> {
+                    byte[] secret = new byte[32];
+                    Arrays.fill(secret, (byte) letter);
+                    return new SecretKeySpec(secret, "HmacSHA256");
+                })
+                .toList();
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return probe.getLocalPort();
+        }
+    }
+
+    private final class End implements TcpSink {
+        final Map<FrameKey, ByteBuffer> given = new HashMap<>();
+        final Map<FrameKey, ByteBuffer> complete = new LinkedHashMap<>();
+        final int port;
+        final TcpTransport transport;
+        volatile List<SecretKeySpec> secrets;
+        private long refusals;
+
+        End(String letters, int threads) throws IOException {
+            this(letters, threads, freePort());
+        }
+
+        End(String letters, int threads, int port) {
+            this.port = port;
+            this.secrets = secrets(letters);
+            this.transport = new TcpTransport(
+                    new TcpTransport.Settings(
+                            "127.0.0.1:" + port, STREAM, threads, 64, () -> secrets, TcpTransportTest.this::nowNs),
+                    this);
+            open.add(transport);
+            ends.add(this);
+        }
+
+        long refusals() {
+            refusals += transport.takeRefusals();
+            return refusals;
+        }
+
+        @Override
+        public ByteBuffer destination(FrameKey key, int totalLength) {
+            return key.bucket() < 0
+                    ? null
+                    : given.compute(key, (same, before) -> ByteBuffer.allocateDirect(totalLength));
+        }
+
+        @Override
+        public void onComplete(FrameKey key, ByteBuffer memory) {
+            complete.put(key, memory);
+        }
+
+        @Override
+        public void onAbandoned(FrameKey key, ByteBuffer memory) {}
+    }
+}
