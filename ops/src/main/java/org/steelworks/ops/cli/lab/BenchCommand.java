@@ -18,6 +18,7 @@ import org.steelworks.ops.lab.bench.ExchangeBench;
 import org.steelworks.ops.lab.bench.ExchangeComparison;
 import org.steelworks.ops.lab.bench.GenerateBench;
 import org.steelworks.ops.lab.bench.ModelTuningBench;
+import org.steelworks.ops.lab.bench.NetworkExchangeBench;
 import org.steelworks.ops.lab.bench.RolloutBench;
 import org.steelworks.ops.lab.bench.ServeBench;
 import org.steelworks.ops.lab.bench.TorchBaseline;
@@ -224,14 +225,24 @@ public final class BenchCommand implements Runnable {
                             names = "--rounds",
                             paramLabel = "N",
                             defaultValue = "40",
-                            description = "Timed rounds per run, after 20 warm-up rounds (default: ${DEFAULT-VALUE}).")
-                    int rounds)
+                            description = "Timed rounds per run, after the warm-up rounds (default: ${DEFAULT-VALUE}).")
+                    int rounds,
+            @Option(
+                            names = "--network",
+                            description = "Put each worker on its own lab machine, and measure in plain text and"
+                                    + " encrypted. Needs root.")
+                    boolean network)
             throws IOException {
         TorchBaseline torch = pairing.torch();
+        ExchangeBench bench = new ExchangeBench(mebibytes, workers, rounds);
+        if (network && workers < 2) {
+            throw new CommandFailure(CommandFailure.USAGE, "--network needs --workers 2 or more");
+        }
         return pairing.measure(
                 torch,
-                new ExchangeComparison(
-                        new ExchangeBench(mebibytes, workers, rounds), torch, pairing.pairs(), pairing::progress)::run);
+                network
+                        ? new NetworkExchangeBench(bench, torch, pairing.pairs(), pairing::progress)::run
+                        : new ExchangeComparison(bench, torch, pairing.pairs(), pairing::progress)::run);
     }
 
     @Command(

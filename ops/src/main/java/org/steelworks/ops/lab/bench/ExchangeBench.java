@@ -9,11 +9,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntFunction;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.MediaDriverOwner;
 import org.steelworks.core.aeron.StreamPlan;
@@ -37,8 +39,19 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
     private static final int HEAP_MB = 256;
     private static final int HIDDEN = 64;
 
-    /** Seconds of the timed rounds at the first member, and the gradient's exact bytes. */
-    record Sample(List<Double> seconds, long bytes) {
+    /**
+     * The timed rounds at the first member.
+     *
+     * @param cpuSeconds of its process in all of them, without the thread that reduces
+     * @param bytes of the gradient
+     */
+    record Sample(List<Double> seconds, double cpuSeconds, long bytes) {
+        /** CPU time of a member for sending one gigabyte and receiving another. */
+        double cpuSecondsPerGigabyte(int members) {
+            double sent = 2.0 * (members - 1) / members * bytes * seconds.size();
+            return cpuSeconds / (sent / 1e9);
+        }
+
         double gigabytesPerSecond() {
             return bytes / Median.of(seconds).value() / 1e9;
         }
@@ -65,23 +78,25 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
     /** Starts driver and members, and waits for them. */
     Sample run(Path folder) throws IOException {
         AeronSettings aeron = ExchangeSettings.aeron();
-        ModelSpec model = model();
         try (MediaDriverOwner driver =
                 MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(members, 0, aeron))) {
-            return sample(inProcesses(driver, model, folder), model);
+            return sample(inProcesses(
+                    member -> command(member, WARM_UP, driver.driverFolder(), List.of(), List.of()),
+                    WorkerJvm.environment(1),
+                    folder));
         }
     }
 
     /** Runs all members; the first that fails ends the others, and is what is told. Returns the first member's. */
-    private ChildRun inProcesses(MediaDriverOwner driver, ModelSpec model, Path folder) {
+    ChildRun inProcesses(IntFunction<List<String>> commands, Map<String, String> environment, Path folder) {
         ExecutorService waiting = Executors.newFixedThreadPool(members);
         AtomicReference<Throwable> first = new AtomicReference<>();
         try {
             List<CompletableFuture<ChildRun>> runs = new ArrayList<>();
             for (int member = 0; member < members; member++) {
-                List<String> command = command(member, driver, model);
+                List<String> command = commands.apply(member);
                 Path log = folder.resolve("member-" + member + ".log");
-                runs.add(CompletableFuture.supplyAsync(() -> child(command, folder, log), waiting)
+                runs.add(CompletableFuture.supplyAsync(() -> child(command, environment, folder, log), waiting)
                         .whenComplete((run, error) -> {
                             if (error != null && first.compareAndSet(null, error)) {
                                 waiting.shutdownNow();
@@ -98,35 +113,43 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
         }
     }
 
-    private static ChildRun child(List<String> command, Path folder, Path log) {
+    private static ChildRun child(List<String> command, Map<String, String> environment, Path folder, Path log) {
         try {
-            return ChildRun.of(command, WorkerJvm.environment(1), folder, log);
+            return ChildRun.of(command, environment, folder, log);
         } catch (IOException e) {
             throw new BenchFailure("a member cannot be run in " + folder + ": " + e.getMessage(), e);
         }
     }
 
-    private Sample sample(ChildRun first, ModelSpec model) throws IOException {
-        List<Double> seconds = new ArrayList<>();
-        for (JsonNode round : JSON.readTree(first.lastLine())) {
-            seconds.add(round.asDouble());
-        }
-        return new Sample(
-                seconds.subList(WARM_UP, seconds.size()),
-                ParameterTable.of(model).elements() * Float.BYTES);
+    long bytes() {
+        return ParameterTable.of(model()).elements() * Float.BYTES;
     }
 
-    private List<String> command(int member, MediaDriverOwner driver, ModelSpec model) {
+    Sample sample(ChildRun first) throws IOException {
+        JsonNode measured = JSON.readTree(first.lastLine());
+        List<Double> seconds = new ArrayList<>();
+        measured.path("seconds").forEach(round -> seconds.add(round.asDouble()));
+        return new Sample(seconds, measured.path("cpuSeconds").asDouble(), bytes());
+    }
+
+    /**
+     * @param driver folder of the media driver that all members share, or null if each is on its own machine
+     * @param addresses of all members if each is on its own machine; otherwise empty
+     */
+    List<String> command(int member, int warmUp, Path driver, List<String> addresses, List<String> jvmFlags) {
         ObjectNode told = JsonNodeFactory.instance.objectNode();
-        told.put("member", member).put("machine", "bench").put("rounds", rounds + WARM_UP);
-        told.put("driver", driver.driverFolder().toString());
+        told.put("member", member).put("warmUp", warmUp).put("rounds", rounds);
+        told.put("driver", driver == null ? "" : driver.toString());
+        addresses.forEach(told.putArray("addresses")::add);
         ArrayNode streams = told.putArray("streams");
         for (int m = 0; m < members; m++) {
             streams.add(StreamPlan.inboxStream(m, 0));
         }
-        told.set("model", ModelConfigReader.write(model));
+        told.set("model", ModelConfigReader.write(model()));
+        List<String> flags = new ArrayList<>(aeronFlags());
+        flags.addAll(jvmFlags);
         List<String> command = new ArrayList<>(
-                WorkerJvm.command(HEAP_MB, 4L * mebibytes + HEAP_MB, aeronFlags(), ExchangeMain.class.getName()));
+                WorkerJvm.command(HEAP_MB, 4L * mebibytes + HEAP_MB, flags, ExchangeMain.class.getName()));
         command.add(told.toString());
         return command;
     }

@@ -4,11 +4,14 @@ import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SystemNanoClock;
@@ -49,6 +52,7 @@ public final class ExchangeProbe implements AutoCloseable {
     private static final long GENERATION = 1;
     private static final long HELLO_NS = Duration.ofMillis(100).toNanos();
     private static final long ROUND_NS = Duration.ofSeconds(60).toNanos();
+    private static final long LINGER_NS = Duration.ofMillis(500).toNanos();
     private static final int DEVICE_QUEUE = 1 << 12;
 
     /**
@@ -65,6 +69,13 @@ public final class ExchangeProbe implements AutoCloseable {
         }
     }
 
+    /**
+     * @param seconds of each timed round, from the moment all members were ready for it
+     * @param cpuSeconds of the process in these rounds, without the thread that reduces
+     */
+    public record Measurement(List<Double> seconds, double cpuSeconds) {}
+
+    private final Thread owner = Thread.currentThread();
     private final int me;
     private final int members;
     private final BucketPlan buckets;
@@ -103,7 +114,7 @@ public final class ExchangeProbe implements AutoCloseable {
                         .toList());
         this.device = DeviceThread.start(new DeviceSettings(settings.threads(), DEVICE_QUEUE));
         this.idle = aeron.idleStrategy();
-        this.plane = DataPlane.open(new DataPlaneContext(
+        this.plane = DataPlane.openForWorker(new DataPlaneContext(
                 aeron,
                 driverFolder,
                 settings.inboxes().get(me),
@@ -113,30 +124,46 @@ public final class ExchangeProbe implements AutoCloseable {
                 aeron.idleStrategy()));
         this.roots = new RootMemory(buckets, plane.memory());
         this.reduced = new ReducedMemory(buckets, roots, plane.memory());
-        reduced.enterGeneration(readers());
+        reduced.enterGeneration(readers(settings.inboxes().get(me).udp().isEmpty()));
         this.gradient = roots.newGradient(table);
         fill((float) (me + 1));
         this.reducer = new BucketReducer(tree, roots, reduced, settings.threads());
         plane.accept(RUN_TAG, GENERATION);
         others().forEach(m -> plane.connect(peer(m), settings.inboxes().get(m)));
+        plane.expectBulk(others().stream().map(ExchangeProbe::peer).collect(Collectors.toSet()));
     }
 
     /**
      * Runs rounds and checks their result.
      *
-     * @return seconds of each round, from the moment all members were ready for it
      * @throws IllegalStateException when a round does not end within a minute, or its result is not the mean
      */
-    public double[] run(int count) {
+    public Measurement run(int warmUp, int count) {
         meet();
-        double[] seconds = new double[count];
-        for (int i = 0; i < count; i++) {
+        for (int i = 1; i <= warmUp; i++) {
+            round(i);
+        }
+        List<Double> seconds = new ArrayList<>();
+        long cpuBeforeNs = transportCpuNs();
+        for (int i = 1; i <= count; i++) {
             long startNs = System.nanoTime();
-            round(i + 1);
-            seconds[i] = (System.nanoTime() - startNs) / 1e9;
+            round(warmUp + i);
+            seconds.add((System.nanoTime() - startNs) / 1e9);
+        }
+        double cpuSeconds = (transportCpuNs() - cpuBeforeNs) / 1e9;
+        // this process may own the media driver, which still has to send the last Prepared
+        long endNs = System.nanoTime() + LINGER_NS;
+        while (System.nanoTime() - endNs < 0) {
+            idle.idle(plane.doWork());
         }
         check();
-        return seconds;
+        return new Measurement(seconds, cpuSeconds);
+    }
+
+    private long transportCpuNs() {
+        long processNs =
+                ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
+        return processNs - device.progress().cpuNs();
     }
 
     /** Says hello until everybody has said it: a stream takes a while to open. */
@@ -211,7 +238,7 @@ public final class ExchangeProbe implements AutoCloseable {
         }
         long number = current;
         var unused = device.submit("reduce bucket " + bucket, () -> reducer.reduce(bucket, gathered, me))
-                .whenComplete((result, error) -> answers.add(() -> {
+                .whenComplete((result, error) -> answer(() -> {
                     if (error != null || result.isEmpty()) {
                         failure = error == null ? new IllegalStateException("a root is gone") : error;
                         return;
@@ -220,6 +247,11 @@ public final class ExchangeProbe implements AutoCloseable {
                     others().forEach(m ->
                             send(m, FrameKey.reduced(RUN_TAG, GENERATION, number, me, bucket), reduced.bytes(bucket)));
                 }));
+    }
+
+    private void answer(Runnable task) {
+        answers.add(task);
+        LockSupport.unpark(owner);
     }
 
     private void send(int to, FrameKey key, ByteBuffer bytes) {
@@ -273,11 +305,11 @@ public final class ExchangeProbe implements AutoCloseable {
         return IntStream.range(0, members).filter(m -> m != me).boxed().toList();
     }
 
-    /** All members hold all buckets, and are on this machine. */
-    private BitSet readers() {
+    /** All members hold all buckets. Either all of them are on this machine, or each is on its own. */
+    private BitSet readers(boolean together) {
         BitSet mine = new BitSet();
         for (int b = 0; b < buckets.size(); b++) {
-            mine.set(b, members > 1 && primary(b) == me);
+            mine.set(b, together && members > 1 && primary(b) == me);
         }
         return mine;
     }
