@@ -2,6 +2,7 @@ package org.steelworks.core.step;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.IntPredicate;
 
 /**
  * Of which step this member has each bucket's state and compute weights; -1 while something else is written over them. Updates and loads
@@ -85,8 +86,11 @@ final class BucketVersions {
         weights[bucket] = step;
     }
 
-    void forgetState(int bucket) {
-        state[bucket] = -1;
+    /** Forgets the state of all other buckets. */
+    void keepStateOf(IntPredicate kept) {
+        for (int b = 0; b < state.length; b++) {
+            state[b] = kept.test(b) ? state[b] : -1;
+        }
     }
 
     /** Something else is written over it from now on. */

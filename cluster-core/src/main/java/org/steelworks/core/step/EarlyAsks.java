@@ -21,6 +21,11 @@ final class EarlyAsks {
         asks.clear();
     }
 
+    /** The item was sent without waiting for the whole step. */
+    void remove(int peer, Item item) {
+        asks.remove(new Ask(peer, item));
+    }
+
     /** Hands over what was asked for of {@code step}, and forgets that and all older. */
     void applied(long step, BiConsumer<Integer, Item> send) {
         for (Iterator<Ask> all = asks.iterator(); all.hasNext(); ) {

@@ -1,6 +1,8 @@
 package org.steelworks.core.step;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Sends a member's Prepared and its new weights to peers, and sends items again when a peer asks for them. */
 final class ItemSender {
@@ -9,6 +11,9 @@ final class ItemSender {
     private final BucketVersions buckets;
     private final StepPort port;
     private final EarlyAsks earlyAsks = new EarlyAsks();
+    /** Weights that the running update has already finished. */
+    private final Set<Item> updated = new HashSet<>();
+
     private Prepared lastPrepared;
 
     ItemSender(Seat seat, StepProgress progress, BucketVersions buckets, StepPort port) {
@@ -20,6 +25,7 @@ final class ItemSender {
 
     void generationEnded() {
         earlyAsks.clear();
+        updated.clear();
         lastPrepared = null;
     }
 
@@ -32,16 +38,15 @@ final class ItemSender {
         }
     }
 
-    void sendWeights(long step) {
-        for (int b = 0; b < buckets.count(); b++) {
-            if (seat.keeps(b)) {
-                sendWeights(step, b);
-            }
-        }
+    /** The running update has finished one bucket. */
+    void onUpdated(long step, int bucket) {
+        updated.add(Item.weights(step, bucket));
+        sendWeights(step, bucket);
     }
 
     void sendWeights(long step, int bucket) {
         for (int peer : seat.exchange().weightsTo(seat.index(), bucket)) {
+            earlyAsks.remove(peer, Item.weights(step, bucket));
             port.send(peer, Item.weights(step, bucket));
         }
     }
@@ -60,6 +65,7 @@ final class ItemSender {
 
     /** Answers requests that came before the update of {@code step} was done. */
     void onApplied(long step) {
+        updated.clear();
         earlyAsks.applied(step, this::sendIfThere);
     }
 
@@ -80,7 +86,7 @@ final class ItemSender {
             case GRADIENT -> seat.current().ownRoots.contains(item);
             case REDUCED ->
                 item.step() == seat.current().step && seat.current().reduced.get(b);
-            case WEIGHTS -> buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b);
+            case WEIGHTS -> updated.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;
         };

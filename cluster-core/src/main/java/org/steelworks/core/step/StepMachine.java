@@ -446,24 +446,13 @@ public final class StepMachine {
         }
         Prepared share = reductions.share(digests.own(), validation.losses());
         seat.current().prepared[seat.index()] = share;
-        giveUpOthersState();
+        // the step can be applied only to the held buckets, so other state from older generations is of no use
+        buckets.keepStateOf(seat::holds);
         progress.prepare(seat.current().step, generation());
         repair.reset(nowNs);
         sender.sendPrepared(share);
         seat.late().askWeights(seat.plan(), seat.current().step, port);
         tryDecide(nowNs);
-    }
-
-    /**
-     * From here on this member may have to apply the step from the reduced gradients of the buckets it holds: what it
-     * has of other buckets from an older generation must not count as held.
-     */
-    private void giveUpOthersState() {
-        for (int b = 0; b < buckets.count(); b++) {
-            if (!seat.holds(b)) {
-                buckets.forgetState(b);
-            }
-        }
     }
 
     private void tryDecide(long nowNs) {
@@ -508,6 +497,13 @@ public final class StepMachine {
         }
     }
 
+    /** One bucket of the running update is in place, and was not lost. Its weights leave while the others are updated. */
+    public void onUpdated(long step, int bucket) {
+        if (phase == Phase.STEPPING && step == progress.decided()) {
+            sender.onUpdated(step, bucket);
+        }
+    }
+
     /**
      * The update of {@code step} is in place in the buckets it was asked for.
      *
@@ -531,7 +527,6 @@ public final class StepMachine {
     private void afterUpdate(long step, long nowNs) {
         // before anything overwrites the weights
         digest(progress.isDigested(spec));
-        sender.sendWeights(step);
         if (savesAfter(step)) {
             snapshot();
         }

@@ -33,7 +33,7 @@ public interface StepPort {
     /** Add up roots of this machine, to be sent from memory of their own; answers summed, or reductionLost. */
     void sum(long generation, long step, int bucket, ExchangePlan.Sum sum);
 
-    /** Update the given buckets by the decision; answers applied, and what was lost. The answer comes even when a generation ends. */
+    /** Update the given buckets by the decision; answers updated for each, then applied, even when a generation ends. */
     void apply(Decision decision, int[] buckets);
 
     /** Digest the weights of some buckets, all at {@code step}; answers digested. */

@@ -53,6 +53,14 @@ final class SimWorker implements StepPort {
     private record Partial(long generation, Item item) {}
 
     private final Map<Object, Partial> partial = new HashMap<>();
+    /** Sums that run beside the backward pass. */
+    private final Deque<Runnable> earlySums = new ArrayDeque<>();
+
+    private boolean backward;
+    /** By bucket: the weights that others of this machine copy, and their edition. */
+    private long[] sharedWeights;
+
+    private long[] weightEditions;
     private final SimWorld world;
     final WorkerId id;
     private final int slot;
@@ -162,6 +170,10 @@ final class SimWorker implements StepPort {
         workDone.clear();
         copying.clear();
         partial.clear();
+        earlySums.clear();
+        backward = false;
+        sharedWeights = new long[world.values.buckets];
+        weightEditions = new long[world.values.buckets];
         gated = null;
         machine = new StepMachine(member, world.values.science, this);
         tick(member);
@@ -393,6 +405,7 @@ final class SimWorker implements StepPort {
             int bucket = b;
             onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
                 world.checkBits(Arrays.equals(seen, weights), "weights changed under a computation of " + id);
+                backward = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                     long value = values.gradient(step, bucket, leaf, weights) ^ wrong[0];
@@ -405,12 +418,34 @@ final class SimWorker implements StepPort {
                 }
             });
         }
-        onComputing(
-                Activity.COMPUTING,
-                ticket,
-                0,
-                () -> machine.onLeavesDone(
-                        generation, step, new LeafSums(losses, new long[losses.length]), world.now()));
+        onComputing(Activity.COMPUTING, ticket, 0, () -> {
+            backward = false;
+            machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), world.now());
+            finishEarlySums();
+        });
+    }
+
+    private void add(Runnable sum) {
+        long durationNs = world.durations.of(Operation.REDUCE);
+        if (!backward) {
+            onDevice(Activity.UPDATING, durationNs, sum);
+            return;
+        }
+        earlySums.add(sum);
+        world.in(
+                durationNs,
+                () -> whenAwake(() -> {
+                    if (earlySums.remove(sum)) {
+                        world.earlySums++;
+                        sum.run();
+                    }
+                }));
+    }
+
+    private void finishEarlySums() {
+        while (!earlySums.isEmpty()) {
+            earlySums.poll().run();
+        }
     }
 
     private void onComputing(Activity activity, long ticket, long durationNs, Runnable work) {
@@ -443,13 +478,17 @@ final class SimWorker implements StepPort {
     public void cancelCompute() {
         computing++;
         device.cancel();
+        backward = false;
+        if (!earlySums.isEmpty()) {
+            onDevice(Activity.UPDATING, 0, this::finishEarlySums);
+        }
         gated = null;
     }
 
     @Override
     public void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> gathered) {
         int me = machine.index();
-        onDevice(Activity.UPDATING, world.durations.of(Operation.REDUCE), () -> {
+        add(() -> {
             Map<LeafTree.Node, Long> roots = read(bucket, gathered, me);
             if (roots == null) {
                 ownRoots.replaceAll((place, value) -> place.bucket == bucket ? SimValues.mix(value + 1) : value);
@@ -472,7 +511,7 @@ final class SimWorker implements StepPort {
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int me = machine.index();
         world.sums++;
-        onDevice(Activity.UPDATING, world.durations.of(Operation.REDUCE), () -> {
+        add(() -> {
             Map<LeafTree.Node, Long> roots = read(bucket, sum.parts(), me);
             if (roots == null) {
                 machine.onReductionLost();
@@ -534,16 +573,21 @@ final class SimWorker implements StepPort {
         world.trace(() -> member + " gen " + machine.generation() + " apply " + decision.step() + " to "
                 + java.util.Arrays.toString(buckets));
         SimValues values = world.valuesOf(machine.generation());
-        onDevice(Activity.UPDATING, world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS, () -> {
-            BitSet lost = new BitSet();
-            for (int b : buckets) {
+        long eachNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
+        BitSet lost = new BitSet();
+        for (int b : buckets) {
+            onDevice(Activity.UPDATING, eachNs, () -> {
                 RemoteReduced remote = elsewhere.get(b);
                 state.update(b, remote == null ? ownReduced(b) : remote.memory[b], decision);
                 if (remote != null && !remote.intact(b)) {
                     world.moved++;
                     lost.set(b);
+                } else {
+                    machine.onUpdated(decision.step(), b);
                 }
-            }
+            });
+        }
+        onDevice(Activity.UPDATING, eachNs, () -> {
             machine.onApplied(decision.step(), buckets, lost, world.now());
             for (int b : buckets) {
                 world.checkBits(
@@ -628,6 +672,10 @@ final class SimWorker implements StepPort {
             sendPlace(to, generation, from, item);
             return;
         }
+        if (world.sharedMemory && id.node().equals(to.id.node()) && item.kind() == ItemKind.WEIGHTS) {
+            sendSharedWeights(to, generation, from, item);
+            return;
+        }
         Member life = member;
         // state is copied first, since others need not wait for whoever gets it
         long[] copy = item.kind() == ItemKind.STATE ? bytes(item) : null;
@@ -667,6 +715,24 @@ final class SimWorker implements StepPort {
             RemoteReduced bucket = new RemoteReduced(shared, sharedEditions, sharedEditions[item.bucket()]);
             world.frame(slot, to.slot, () -> to.arriveRemote(generation, from, item, bucket));
         }
+    }
+
+    /** The receiver copies the weights when it learns their place. By then they may have been replaced. */
+    private void sendSharedWeights(SimWorker to, long generation, int from, Item item) {
+        int b = item.bucket();
+        if (sharedWeights[b] != state.weight(b)) {
+            weightEditions[b]++;
+            sharedWeights[b] = state.weight(b);
+        }
+        RemoteReduced place = new RemoteReduced(sharedWeights, weightEditions, weightEditions[b]);
+        world.frame(slot, to.slot, () -> {
+            if (place.intact(b)) {
+                to.arrive(generation, from, item, new long[] {place.memory[b]});
+            } else if (to.machine.generation() == generation && to.machine.claim(from, item)) {
+                world.moved++;
+                to.state.setWeight(b, place.memory[b]);
+            }
+        });
     }
 
     private long[] bytes(Item item) {

@@ -88,6 +88,8 @@ final class SimWorld {
     int moved;
     /** Whether the state of a bucket takes long to copy. */
     final boolean slowCopies;
+    /** Sums that ended while the backward pass was running. */
+    long earlySums;
     /** Buckets whose state came while steps went on. */
     int copiedMeanwhile;
     /** Roots that were added up before they left their machine. */

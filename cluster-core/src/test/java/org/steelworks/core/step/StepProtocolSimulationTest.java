@@ -148,6 +148,7 @@ class StepProtocolSimulationTest {
         long dropped = 0;
         long moved = 0;
         long sums = 0;
+        long earlySums = 0;
         long copiedMeanwhile = 0;
         long stops = 0;
         long madeUp = 0;
@@ -164,6 +165,7 @@ class StepProtocolSimulationTest {
             dropped += world.dropped;
             moved += world.moved;
             sums += world.sums;
+            earlySums += world.earlySums;
             copiedMeanwhile += world.copiedMeanwhile;
             stops += world.stops;
             suspends += world.suspends;
@@ -178,6 +180,7 @@ class StepProtocolSimulationTest {
                     .isPositive();
             assertThat(dropped).as("frames of other generations").isPositive();
             assertThat(moved).as("places read too late").isPositive();
+            assertThat(earlySums).as("sums during the backward pass").isPositive();
             assertThat(sums).as("roots added up before they left their machine").isPositive();
             assertThat(copiedMeanwhile)
                     .as("buckets whose state was copied while steps went on")

@@ -21,7 +21,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 /**
  * Finishes the leaf tree of a bucket from all members' subtree roots and divides once by the number of leaves. A bucket is
  * taken part by part, and all that is done with a part is done while the caches hold it. Roots are only read, but the first own
- * one, where the result takes its memory. Device thread only, which the other threads help.
+ * one, where the result takes its memory. One caller at a time, which the other threads help.
  */
 public final class BucketReducer implements AutoCloseable {
     private static final int PART_BYTES = GradientMean.PART * Float.BYTES;

@@ -19,7 +19,7 @@ import org.steelworks.core.tensor.DType;
  * whether it was reduced here or came for all of this machine, and is written again by the next reduction alone. That one has roots of all members, who compute them after they have applied the
  * step before; a reader that is no member any more finds the memory renewed, and gives up what it made.
  *
- * <p>Buckets are reduced, applied and dropped by the device thread, and arrive on the agent thread.
+ * <p>Buckets are applied and dropped by the device thread, reduced by it or during its backward pass, and arrive on the agent thread.
  */
 public final class ReducedMemory implements AutoCloseable {
     private final BucketPlan buckets;

@@ -3,11 +3,13 @@ package org.steelworks.gpu.train;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
@@ -277,12 +279,14 @@ public final class RunDevice implements AutoCloseable {
     /**
      * Updates buckets by a decision; a skipped step changes nothing.
      *
+     * @param updated told of each bucket that is not lost, as soon as its compute weights are in place
      * @return buckets whose reduced gradients were gone before they were read: their state means nothing any more
      */
-    public BitSet apply(Decision decision, int[] buckets) throws InterruptedException {
+    public BitSet apply(Decision decision, int[] buckets, IntConsumer updated) throws InterruptedException {
         weights.stale();
         BitSet lost = new BitSet();
         if (!decision.apply()) {
+            Arrays.stream(buckets).forEach(updated);
             return lost;
         }
         AdamW.Step step =
@@ -293,7 +297,11 @@ public final class RunDevice implements AutoCloseable {
                     new AdamW.BucketState(memory.weight(b), reduced.bytes(b), memory.moment(b), memory.square(b));
             adamW.apply(state, step, decay.runs(b));
             narrow(b);
-            lost.set(b, !reduced.intact(b));
+            if (reduced.intact(b)) {
+                updated.accept(b);
+            } else {
+                lost.set(b);
+            }
         }
         return lost;
     }

@@ -63,7 +63,7 @@ public final class TrainStep {
                 new Prepared(step, buckets, squares, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE);
         Decision decision =
                 outcomes.decide(step, appliedBefore, false, List.of(whole)).decision();
-        if (!device.apply(decision, buckets).isEmpty()) {
+        if (!device.apply(decision, buckets, bucket -> {}).isEmpty()) {
             throw new IllegalStateException("step " + step + " lost a locally computed gradient");
         }
         boolean due = step % spec.weightsDigestEvery() == 0;

@@ -4,8 +4,13 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
@@ -17,6 +22,8 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -40,6 +47,17 @@ final class DeviceTasks {
     private final Consumer<Throwable> fatal;
     private final List<List<Bucket>> sections;
     private final AtomicLong computeTicket = new AtomicLong();
+    /** Its queue is bounded by the sums of one step. The thread ends when it has been idle for a minute. */
+    private final Executor sumThread =
+            new ThreadPoolExecutor(0, 1, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), task -> {
+                Thread thread = new Thread(task, "steel-reduce-early");
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    /** Of the current computation; null if sums wait for the device thread. */
+    private SumWindow window;
+
     private ValidationRun validation;
     private WeightGate weightGate;
 
@@ -105,26 +123,58 @@ final class DeviceTasks {
         long ticket = computeTicket.incrementAndGet();
         WeightGate gate = new WeightGate(sections, awaited);
         weightGate = gate;
+        SumWindow sums = new SumWindow(sumThread);
+        // a single worker on CPUs has neither a transfer to hide nor an idle core
+        window = machine.plan().generation().members().size() > 1
+                        || setup.train().device() != TrainSpec.Device.CPU
+                ? sums
+                : null;
+        RootListener listener = new RootListener() {
+            @Override
+            public void onRoot(LeafTree.Node root, int section) {
+                sums.open();
+                agent.accept(() -> rootReady(generation, step, root, section));
+            }
+
+            @Override
+            public void beforeForward(int section) {
+                gate.await(section);
+            }
+        };
         onDevice(
                 Activity.COMPUTING,
                 "gradients of step " + step,
-                () -> work.compute(
-                        step,
-                        leaves,
-                        leaf -> tokens(ticket, step, leaf),
-                        () -> computeTicket.get() != ticket,
-                        new RootListener() {
-                            @Override
-                            public void onRoot(LeafTree.Node root, int section) {
-                                agent.accept(() -> rootReady(generation, step, root, section));
-                            }
+                () -> {
+                    try {
+                        LeafSums done = work.compute(
+                                step,
+                                leaves,
+                                leaf -> tokens(ticket, step, leaf),
+                                () -> computeTicket.get() != ticket,
+                                listener);
+                        // before the remaining sums, which do not count towards this member's speed
+                        agent.accept(() -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
+                        return done;
+                    } finally {
+                        sums.close();
+                    }
+                },
+                done -> {});
+    }
 
-                            @Override
-                            public void beforeForward(int section) {
-                                gate.await(section);
-                            }
-                        }),
-                done -> machine.onLeavesDone(generation, step, done, System.nanoTime()));
+    /** Runs a sum beside the backward pass if one is running, and otherwise on the device thread. */
+    private <T> void add(String what, Supplier<T> sum, Consumer<T> answer) {
+        Runnable early = () -> {
+            try {
+                T result = sum.get();
+                agent.accept(() -> answer.accept(result));
+            } catch (RuntimeException | Error e) {
+                fatal.accept(e);
+            }
+        };
+        if (window == null || !window.offer(early)) {
+            onDevice(Activity.UPDATING, what, sum::get, answer);
+        }
     }
 
     void weightsArrived(int bucket) {
@@ -157,6 +207,7 @@ final class DeviceTasks {
             weightGate.cancel();
         }
         validation = null;
+        window = null;
     }
 
     /** The validation in progress, or null. */
@@ -191,8 +242,7 @@ final class DeviceTasks {
 
     void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> roots) {
         int me = machine.index();
-        onDevice(
-                Activity.UPDATING,
+        add(
                 "reduce bucket " + bucket,
                 () -> work.reduce(bucket, roots, me),
                 (Optional<BucketReducer.Reduced> result) -> result.ifPresentOrElse(
@@ -203,24 +253,21 @@ final class DeviceTasks {
 
     void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int me = machine.index();
-        onDevice(
-                Activity.UPDATING,
-                "sum a part of bucket " + bucket,
-                () -> work.sum(bucket, sum, me),
-                (Boolean intact) -> {
-                    if (intact) {
-                        machine.onSummed(generation, step, bucket, sum.node());
-                    } else {
-                        machine.onReductionLost();
-                    }
-                });
+        add("sum a part of bucket " + bucket, () -> work.sum(bucket, sum, me), (Boolean intact) -> {
+            if (intact) {
+                machine.onSummed(generation, step, bucket, sum.node());
+            } else {
+                machine.onReductionLost();
+            }
+        });
     }
 
     void apply(Decision decision, int[] buckets) {
         onDevice(
                 Activity.UPDATING,
                 "apply step " + decision.step(),
-                () -> work.apply(decision, buckets),
+                () -> work.apply(
+                        decision, buckets, bucket -> agent.accept(() -> machine.onUpdated(decision.step(), bucket))),
                 (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
     }
 

@@ -32,6 +32,7 @@ import org.steelworks.core.step.ItemKind;
 import org.steelworks.core.step.Prepared;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.gpu.state.SharedWeights;
 import org.steelworks.gpu.train.RunDevice;
 
 /** Moves gradients, weights and optimizer state between a member's memory and its peers over the data plane. Agent thread only. */
@@ -50,6 +51,7 @@ final class PeerExchange {
     private final Consumer<StepNotice> report;
     private final Map<Item, ByteBuffer> arrivingState = new HashMap<>();
     private final StateBuffers stateBuffers = new StateBuffers(STATE_TRANSFERS);
+    private final SharedWeights sharedWeights;
     private final Set<PeerId> connected = new HashSet<>();
     /** Peers whose TCP outage was reported in this generation. */
     private final BitSet reported = new BitSet();
@@ -71,6 +73,7 @@ final class PeerExchange {
         this.plane = plane;
         this.work = work;
         this.machine = machine;
+        this.sharedWeights = new SharedWeights(work.memory(), plane.memory());
     }
 
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
@@ -87,6 +90,17 @@ final class PeerExchange {
                 .collect(Collectors.toSet()));
         arrivingState.clear();
         stateBuffers.clear();
+        BitSet shared = new BitSet();
+        for (int b = 0; me >= 0 && b < generation.buckets(); b++) {
+            // for a single reader, a stream copies no more than shared memory does
+            shared.set(
+                    b, exchange.weightsTo(me, b).stream().filter(this::isHere).count() > 1);
+        }
+        sharedWeights.enterGeneration(shared);
+    }
+
+    private boolean isHere(int peer) {
+        return endpoints.get(peer).machine().equals(plane.endpoint().machine());
     }
 
     private void connect(Generation generation, Endpoint feed) {
@@ -136,7 +150,13 @@ final class PeerExchange {
         switch (item.kind()) {
             case GRADIENT -> push(peer, item, work.roots().leaving(b, item.node()));
             case REDUCED -> push(peer, item, work.reduced().bytes(b));
-            case WEIGHTS -> push(peer, item, work.memory().computeWeight(b));
+            case WEIGHTS ->
+                push(
+                        peer,
+                        item,
+                        isHere(peer)
+                                ? sharedWeights.of(b, item.step())
+                                : work.memory().computeWeight(b));
             case STATE -> sendState(peer, item);
             case PREPARED -> throw new IllegalArgumentException("a Prepared item must be passed to sendPrepared");
         }

@@ -50,6 +50,7 @@ import org.steelworks.gpu.state.StateSource;
 final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final int wrong;
     private final boolean network;
+    private final int perMachine;
     private final RunSetup setup;
     private final AeronSettings aeron;
     private final Path folder;
@@ -80,18 +81,27 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** @param wrong slot of a worker whose memory has one other bit than it was given; -1: none */
     LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int wrong) throws IOException {
-        this(setup, workers, replicas, wrong, Map.of("steel.aeron.share-memory", sharing), false);
+        this(setup, workers, replicas, wrong, Map.of("steel.aeron.share-memory", sharing), false, 2);
     }
 
     /** Workers of different machines use loopback sockets. */
-    static LocalRun overNetwork(RunSetup setup, int workers, int replicas, Map<String, ?> settings) throws IOException {
-        return new LocalRun(setup, workers, replicas, -1, settings, true);
+    static LocalRun overNetwork(RunSetup setup, int workers, int replicas, int perMachine, Map<String, ?> settings)
+            throws IOException {
+        return new LocalRun(setup, workers, replicas, -1, settings, true, perMachine);
     }
 
-    private LocalRun(RunSetup setup, int workers, int replicas, int wrong, Map<String, ?> settings, boolean network)
+    private LocalRun(
+            RunSetup setup,
+            int workers,
+            int replicas,
+            int wrong,
+            Map<String, ?> settings,
+            boolean network,
+            int perMachine)
             throws IOException {
         this.wrong = wrong;
         this.network = network;
+        this.perMachine = perMachine;
         this.setup = setup;
         this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
@@ -127,9 +137,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
     }
 
-    /** Two workers share a machine. */
-    private static WorkerId id(int slot) {
-        return new WorkerId("test-" + slot / 2, slot);
+    private WorkerId id(int slot) {
+        return new WorkerId("test-" + slot / perMachine, slot);
     }
 
     private Endpoint inbox(int slot) {

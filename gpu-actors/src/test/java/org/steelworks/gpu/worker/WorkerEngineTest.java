@@ -89,7 +89,7 @@ class WorkerEngineTest {
         Map<String, ?> settings = Map.of(
                 "steel.aeron.tcp-threads", 2, "steel.aeron.key-file", link.equals("encrypted") ? key.toString() : "");
         try (LocalRun run =
-                link.equals("memory") ? new LocalRun(setup, 3, 2) : LocalRun.overNetwork(setup, 3, 2, settings)) {
+                link.equals("memory") ? new LocalRun(setup, 3, 2) : LocalRun.overNetwork(setup, 3, 2, 2, settings)) {
             run.runUntil(5);
             run.kill(1, 1);
             run.runUntil(9);
@@ -102,6 +102,24 @@ class WorkerEngineTest {
             assertThat(run.state()).isEqualTo(calm.state);
             assertThat(run.events)
                     .anyMatch(event -> event.contains("the new workers have received the training state"));
+        }
+    }
+
+    /** Four workers of one machine read weights in shared memory, and a fifth on another machine gets them over TCP. */
+    @Test
+    @Faults(44)
+    void shouldGiveTheSameBitsWithSharedWeightsWhenTheirSenderIsLost() throws Exception {
+        RunSetup setup = setup(
+                FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
+        Result calm = run(setup, 1, ClusterSpec.ALL);
+        try (LocalRun run = LocalRun.overNetwork(setup, 5, 2, 4, Map.of())) {
+            run.runUntil(5);
+            run.kill(1, 1);
+            run.runUntil(9);
+            run.start(1, 2);
+            run.runToEnd();
+
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(calm);
         }
     }
 
