@@ -550,11 +550,11 @@ public final class StepMachine {
         return takes(item) && admission.claim(peer, item, phase);
     }
 
-    /** The weights of the last step are of use where they are still to be validated. */
+    /** The weights of the last step are needed for its validation, by this member or by those to which it relays them. */
     private boolean takes(Item item) {
         return switch (phase) {
             case STEPPING, CATCHING_UP -> true;
-            case FINISHING -> item.kind() == ItemKind.WEIGHTS && validation.due();
+            case FINISHING -> item.kind() == ItemKind.WEIGHTS && validation.isWanted();
             case IDLE, STOPPED -> false;
         };
     }
@@ -642,7 +642,7 @@ public final class StepMachine {
             tickStepping(nowNs);
         } else if (phase == Phase.FINISHING && repair.due(nowNs)) {
             repair.asked(nowNs);
-            if (validation.due()) {
+            if (validation.isWanted()) {
                 admission.missing().ask(port);
             }
             reports.finished();

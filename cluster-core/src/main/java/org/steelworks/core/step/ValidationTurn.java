@@ -39,6 +39,11 @@ final class ValidationTurn {
         skipped = outstanding();
     }
 
+    /** Whether the members validate the last decided step, even if this one has no batches or has finished them. */
+    boolean isWanted() {
+        return share != null;
+    }
+
     /** Whether batches are still to be computed and none is running. */
     boolean due() {
         return running == null && outstanding();

@@ -90,6 +90,8 @@ final class SimWorld {
     final boolean slowCopies;
     /** Sums that ended while the backward pass was running. */
     long earlySums;
+    /** Steps after which a chapter began. The new chapter does not make up their validation. */
+    private final Set<Long> chapterEnds = new HashSet<>();
     /** Buckets whose state came while steps went on. */
     int copiedMeanwhile;
     /** Roots that were added up before they left their machine. */
@@ -283,6 +285,7 @@ final class SimWorld {
         chapter = with;
         opening = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         ledger.subList((int) opening, ledger.size()).clear();
+        chapterEnds.add(opening);
         values = values.withChapterAfter(opening);
         trace(() -> "chapter " + chapter + " begins behind step " + opening);
     }
@@ -351,7 +354,8 @@ final class SimWorld {
         }
         check(ledger.size() == values.steps, "the ledger has " + ledger.size() + " of " + values.steps + " steps");
         for (Decision recorded : ledger) {
-            check(!lacksValidation(recorded) || lostThrough > 0, "step " + recorded.step() + " was never validated");
+            boolean excused = lostThrough > 0 || chapterEnds.contains(recorded.step());
+            check(!lacksValidation(recorded) || excused, "step " + recorded.step() + " was never validated");
         }
         SimState last = checkpoints.get(values.steps);
         check(last != null, "no checkpoint of the last step");
