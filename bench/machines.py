@@ -25,7 +25,7 @@ CONFIG = {
     "FFN_type": "raw", "mlp_type": "raw", "vocab_size": 16000, "hidden_size": 512, "intermediate_size": 1536,
     "num_hidden_layers": 4, "num_attention_heads": 8, "num_key_value_heads": 8, "max_position_embeddings": SEQUENCE,
     "rope_theta": 1000000.0, "rms_norm_eps": 1e-6, "tie_word_embeddings": False, "initializer_range": 0.02,
-    "hidden_act": "silu",
+    "hidden_act": "silu", "mlp_div_ratio": 1, "n_experts": 1, "slots_per_expert": 1,
 }  # fmt: skip
 RECIPE = f"""kind: pretrain
 model: {{config: config.json}}
@@ -79,10 +79,12 @@ def train(steel: str, work: Path, machines: int, steps: int) -> list[dict[str, f
     port = free_port()
     flags = os.environ.get("STEEL_JVM_FLAGS", "") + " -Dsteel.worker.threads=1"
     environment = {**os.environ, "XDG_CONFIG_HOME": str(work / "config"), "STEEL_JVM_FLAGS": flags}
-    up = [steel, "lab", "up", f"--machines={machines}", f"--workers={2 // machines}", f"--port={port}", f"--dir={folder}"]
+    up = [steel, "lab", "up", f"--machines={machines}", f"--workers={2 // machines}"]
+    up += [f"--port={port}", f"--dir={folder}"]
     with subprocess.Popen(up, env=environment, stdout=subprocess.PIPE, text=True) as lab:
         try:
-            token = next((line.split(maxsplit=1)[1].strip() for line in lab.stdout or [] if line.startswith("Token")), "")
+            tokens = (line.removeprefix("Token").strip() for line in lab.stdout or [] if line.startswith("Token"))
+            token = next(tokens, "")
             if not token:
                 sys.exit("steel lab up failed")
             disk = folder / "machines/machine-1"

@@ -36,7 +36,7 @@ class StepProtocolSimulationTest {
     void shouldFormOneGenerationWithoutFaultsHoweverLongOperationsTake() {
         int timed = 0;
         long longestNs = 0;
-        for (long seed = 0; seed < 300; seed++) {
+        for (long seed = 0; seed < 330; seed++) {
             SimWorld world = SimWorld.steady(seed, seed < SLOW_SCHEDULES);
             run(world, seed);
             assertThat(world.generations).as("generations with seed %s", seed).isOne();
