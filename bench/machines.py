@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Trains 30 M parameters with two workers: on one lab machine, and then on two. Needs root.
+"""Trains 30 M parameters on one, two and three lab machines, and compares the step times with steel plan. Needs root.
 
-    python bench/machines.py --work FOLDER [--steps 30] [--steel ./steel]
+    python bench/machines.py --work FOLDER [--steps 16] [--steel ./steel]
 
-A step has 768 tokens, so the exchange of 120 MB of gradients is a large part of it. Each worker has one thread. The lab
-encrypts what crosses its network. Prints one JSON object with the median seconds of the second half of the steps.
+Each worker has one thread and 384 tokens per step, so the exchange of 120 MB of gradients is a large part of a step.
+One machine has two workers; otherwise each machine has one. The lab encrypts what crosses its network. Several
+machines first train without a rate limit, and then at 100 Mbit/s. Prints a line of JSON for each case, with the median
+seconds of its later steps.
 """
 
 import argparse
@@ -20,36 +22,40 @@ import time
 from pathlib import Path
 
 SEQUENCE = 128
-BATCH = 6
+MICRO_BATCH = 3
+SLOW_STEPS = 3
+SLOW = "100Mbit"
+UNLIMITED = "400Gbit"
 CONFIG = {
     "FFN_type": "raw", "mlp_type": "raw", "vocab_size": 16000, "hidden_size": 512, "intermediate_size": 1536,
     "num_hidden_layers": 4, "num_attention_heads": 8, "num_key_value_heads": 8, "max_position_embeddings": SEQUENCE,
     "rope_theta": 1000000.0, "rms_norm_eps": 1e-6, "tie_word_embeddings": False, "initializer_range": 0.02,
     "hidden_act": "silu", "mlp_div_ratio": 1, "n_experts": 1, "slots_per_expert": 1,
 }  # fmt: skip
-RECIPE = f"""kind: pretrain
+RECIPE = """kind: pretrain
 model: {{config: config.json}}
-data: {{train: [{{path: shards}}], sequence_length: {SEQUENCE}}}
+data: {{train: [{{path: shards}}], sequence_length: {sequence}}}
 train:
   steps: 1000000
-  global_batch: {BATCH}
-  micro_batch: {BATCH // 2}
+  global_batch: {batch}
+  micro_batch: {micro_batch}
   precision: fp32
   ignore_index: 15999
   validate_every: 0
 checkpoint: {{every_steps: 1000000}}
-cluster: {{workers: {{min: 2, max: 2}}}}
+cluster: {{workers: {{min: {workers}, max: {workers}}}}}
 """
 
 
-def write_job(folder: Path, steps: int) -> Path:
+def write_job(folder: Path, workers: int) -> Path:
     (folder / "shards").mkdir(parents=True)
     draw = random.Random(1)
-    tokens = [draw.randrange(15999) for _ in range((SEQUENCE + 1) * BATCH * steps)]
+    tokens = [draw.randrange(15999) for _ in range((SEQUENCE + 1) * 1000)]
     header = b"LITPKDS" + struct.pack("<QBQ", 1, 4, len(tokens))
     (folder / "shards/bench_process0_0000000000.bin").write_bytes(header + struct.pack(f"<{len(tokens)}i", *tokens))
     (folder / "config.json").write_text(json.dumps(CONFIG), encoding="utf-8")
-    (folder / "recipe.yaml").write_text(RECIPE, encoding="utf-8")
+    recipe = RECIPE.format(sequence=SEQUENCE, batch=MICRO_BATCH * workers, micro_batch=MICRO_BATCH, workers=workers)
+    (folder / "recipe.yaml").write_text(recipe, encoding="utf-8")
     return folder / "recipe.yaml"
 
 
@@ -60,7 +66,7 @@ def free_port() -> int:
 
 
 def first_steps(run: Path, steps: int) -> list[dict[str, float]]:
-    """Waits for the steps, for as long as new ones are recorded."""
+    """Waits for at least this many steps, for as long as new ones are recorded."""
     metrics = run / "metrics.jsonl"
     lines: list[str] = []
     grown = time.monotonic()
@@ -71,15 +77,22 @@ def first_steps(run: Path, steps: int) -> list[dict[str, float]]:
         lines = now
         if time.monotonic() - grown > 300:
             sys.exit(f"no step was recorded for 300 s: see {run}/events.jsonl")
-    return [json.loads(line) for line in lines[:steps]]
+    return [json.loads(line) for line in lines]
 
 
-def train(steel: str, work: Path, machines: int, steps: int) -> list[dict[str, float]]:
+def planned(steel: str, recipe: Path, machines: int, workers: int, link: str) -> float:
+    command = [steel, "plan", str(recipe), f"--workers={workers}", f"--machines={machines}", f"--link={link}"]
+    plan = subprocess.run([*command, "--lab", "--json"], stdout=subprocess.PIPE, check=True).stdout
+    return float(json.loads(plan)["pace"]["step_seconds"])
+
+
+def train(steel: str, work: Path, machines: int, workers: int, steps: int) -> dict[str, list[dict[str, float]]]:
+    """The steps that count, by the link's rate."""
     folder = work / f"lab-{machines}"
     port = free_port()
     flags = os.environ.get("STEEL_JVM_FLAGS", "") + " -Dsteel.worker.threads=1"
     environment = {**os.environ, "XDG_CONFIG_HOME": str(work / "config"), "STEEL_JVM_FLAGS": flags}
-    up = [steel, "lab", "up", f"--machines={machines}", f"--workers={2 // machines}"]
+    up = [steel, "lab", "up", f"--machines={machines}", f"--workers={workers // machines}"]
     up += [f"--port={port}", f"--dir={folder}"]
     with subprocess.Popen(up, env=environment, stdout=subprocess.PIPE, text=True) as lab:
         try:
@@ -88,10 +101,18 @@ def train(steel: str, work: Path, machines: int, steps: int) -> list[dict[str, f
             if not token:
                 sys.exit("steel lab up failed")
             disk = folder / "machines/machine-1"
-            submit = [steel, "submit", str(write_job(disk / "job", steps)), "--no-upload", f"--dir={disk}/run"]
+            submit = [steel, "submit", str(write_job(disk / "job", workers)), "--no-upload", f"--dir={disk}/run"]
             access = [f"--cluster=http://127.0.0.1:{port}", f"--token-file={token}"]
             subprocess.run(submit + access, env=environment, stdout=sys.stderr, check=True)
-            return first_steps(disk / "run", steps)
+            fast = {UNLIMITED: first_steps(disk / "run", steps)[steps // 2 : steps]}
+            if machines == 1:
+                return fast
+            for machine in range(2, machines + 1):  # the lab never limits its first machine
+                slow = [steel, "lab", "slow", str(machine), f"--rate={SLOW}", f"--dir={folder}"]
+                subprocess.run(slow, env=environment, stdout=sys.stderr, check=True)
+            # the next step to be recorded began before the limit
+            done = len(first_steps(disk / "run", steps))
+            return fast | {SLOW: first_steps(disk / "run", done + SLOW_STEPS + 1)[-SLOW_STEPS:]}
         finally:
             lab.terminate()
 
@@ -100,12 +121,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
     parser.add_argument("--work", type=Path, required=True)
-    parser.add_argument("--steps", type=int, default=30)
+    parser.add_argument("--steps", type=int, default=16)
     a = parser.parse_args()
-    runs = [train(a.steel, a.work.resolve(), machines, a.steps) for machines in (1, 2)]
-    one, two = (statistics.median(step["seconds"] for step in run[a.steps // 2 :]) for run in runs)
-    same = [step["loss"] for step in runs[0]] == [step["loss"] for step in runs[1]]
-    print(json.dumps({"one_machine": one, "two_machines": two, "ratio": round(one / two, 2), "same_losses": same}))
+    work = a.work.resolve()
+    for machines, workers in ((1, 2), (2, 2), (3, 3)):
+        recipe = work / f"lab-{machines}/machines/machine-1/job/recipe.yaml"
+        for link, steps in train(a.steel, work, machines, workers, a.steps).items():
+            seconds = statistics.median(step["seconds"] for step in steps)
+            plan = planned(a.steel, recipe, machines, workers, link)
+            case = {"machines": machines, "link": link, "last_step": steps[-1]["step"], "last_loss": steps[-1]["loss"]}
+            print(json.dumps(case | {"seconds": round(seconds, 2), "planned": round(plan, 2)}), flush=True)
 
 
 if __name__ == "__main__":

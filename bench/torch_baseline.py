@@ -228,6 +228,8 @@ def all_reduce(a):
         seconds.append(time.perf_counter() - began)
     if distributed.get_rank() == 0:
         report(a, mb=a.mb, gb_per_second=round(gradient.nbytes / statistics.median(seconds[20:]) / 1e9, 3))
+    distributed.barrier()
+    distributed.destroy_process_group()
 
 
 def save(a):
