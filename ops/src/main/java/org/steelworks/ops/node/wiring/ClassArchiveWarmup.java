@@ -1,14 +1,35 @@
 package org.steelworks.ops.node.wiring;
 
+import com.typesafe.config.Config;
+import java.io.File;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.kryo.KryoRegistry;
+import org.steelworks.core.protocol.WorkerProtocol;
 
 /**
- * Starts a node without workers on loopback and ends it, so that its JVM can archive the classes that this loads. Nodes and workers
- * that start from such an archive need not read and verify them.
+ * Starts a node and a worker's control link on loopback and ends them, so that its JVM can archive the classes that this loads. Nodes
+ * and workers that start from such an archive need not read and verify them.
  */
 public final class ClassArchiveWarmup {
+    /** A run uses most of these classes. Running them here would load libtorch, which takes seconds. */
+    private static final Pattern WORKER_CLASSES = Pattern.compile(
+            "(org/steelworks/(gpu|checkpoint|core/(aeron|digest|frame|generation|protocol|step|tcp))/.*)\\.class");
+
+    private static final long LINK_SECONDS = 60;
+
     private ClassArchiveWarmup() {}
 
     /** @param arguments a folder for the node's files */
@@ -18,12 +39,47 @@ public final class ClassArchiveWarmup {
             KryoRegistry.standard();
             LocalNode.start(new LocalNode.Options(Path.of(arguments[0]), 0, 1, 0, Map.of()))
                     .close();
+            useControlLink();
+            loadWorkerClasses();
             exitCode = 0;
-        } catch (NodeFailure e) {
+        } catch (NodeFailure | IOException | ClassNotFoundException | CompletionException e) {
             System.err.println(e.getMessage());
         } finally {
             // whatever threads are left
             System.exit(exitCode);
+        }
+    }
+
+    /** Sends a worker's first message from one actor system to another. */
+    private static void useControlLink() {
+        CompletableFuture<Void> heard = new CompletableFuture<>();
+        Config config = WorkerMain.config();
+        ActorSystem<WorkerProtocol.FromWorker> node = ActorSystem.create(
+                Behaviors.receiveMessage(message -> {
+                    heard.complete(null);
+                    return Behaviors.same();
+                }),
+                "node",
+                config);
+        ActorSystem<WorkerProtocol.ToWorker> worker = ActorSystem.create(Behaviors.ignore(), "worker", config);
+        ActorRefResolver.get(worker)
+                .resolveActorRef(ActorRefResolver.get(node).toSerializationFormat(node))
+                .tell(new WorkerProtocol.Up(worker, 0));
+        heard.orTimeout(LINK_SECONDS, TimeUnit.SECONDS).join();
+    }
+
+    private static void loadWorkerClasses() throws IOException, ClassNotFoundException {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            if (entry.endsWith(".jar")) {
+                try (JarFile jar = new JarFile(entry)) {
+                    for (JarEntry file : Collections.list(jar.entries())) {
+                        Matcher name = WORKER_CLASSES.matcher(file.getName());
+                        if (name.matches()) {
+                            Class.forName(name.group(1).replace('/', '.'), false, ClassLoader.getSystemClassLoader());
+                        }
+                    }
+                }
+            }
         }
     }
 }

@@ -114,7 +114,7 @@ public final class WorkerMain {
                 .build();
     }
 
-    private static Config config() {
+    static Config config() {
         Config own = ConfigFactory.load();
         Map<String, Object> values = new HashMap<>(WorkerLink.settings(own));
         values.put("pekko.actor.provider", "remote");
