@@ -135,7 +135,7 @@ public record AeronSettings(
     }
 
     /** The TCP threads of a worker on a machine with this many CPUs. */
-    int tcpThreadsFor(int cpus) {
+    public int tcpThreadsFor(int cpus) {
         return tcpThreads > 0
                 ? tcpThreads
                 : Math.max(1, Math.min(DEFAULT_MOST_TCP_THREADS, cpus / CPUS_PER_TCP_THREAD));

@@ -76,6 +76,8 @@ public record MemoryPlan(
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 a bucket's master weights are its compute weights: those that are not held are apart.
         long apart = mixed ? PassShape.computeWeights(table, train) : (elements - held) * FP32;
+        // two or more workers read a bucket's new weights from a copy in shared memory
+        apart += workers - replicas > 1 ? PassShape.computeWeights(table, train) / workers : 0;
         boolean host = train.device() == TrainSpec.Device.CPU;
         long activations = host
                 ? Math.max(

@@ -19,6 +19,9 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     /** Share of a training pass that is its forward pass. */
     private static final double FORWARD = 1.0 / 3;
 
+    /** A bf16 weight up and an fp32 gradient down, at an assumed 25 GB/s. */
+    private static final double PCIE_SECONDS_PER_PARAMETER = 6 / 25e9;
+
     /**
      * The small models: each is the run's model with that many layers and that vocabulary.
      *
@@ -32,8 +35,14 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         private static final int MOST_TOKENS = 1024;
         private static final int LARGEST_VOCAB = 8192;
 
-        /** Small enough to be measured in seconds, large enough that the products are like the run's. */
+        /**
+         * Small enough to be measured in seconds, large enough that the products are like the run's. A GPU gets the real
+         * micro-batch and head, because smaller ones would measure only the launching of kernels.
+         */
         public static Shape of(TrainSpec train, ModelSpec model, int length) {
+            if (train.device() == TrainSpec.Device.CUDA) {
+                return new Shape(train.microBatch(), length, Math.max(1, model.vocabSize() / 4), model.vocabSize());
+            }
             int shorter = Math.min(length, LONGEST);
             int large = Math.min(model.vocabSize(), LARGEST_VOCAB);
             return new Shape(
@@ -96,7 +105,9 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double microBatch = forward + again;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double held = (1.0 + replicas) / (2.0 * workers);
-        double update = parameter * parameters(model, model.layers(), model.vocabSize()) * held;
+        // what a worker does not update, it still copies to and from its GPU
+        double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * PCIE_SECONDS_PER_PARAMETER : 0;
+        double update = (parameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
         double step = (leaves * train.accumulate() * microBatch + update) / share;
 
         long batches = (validated.batches() + (long) workers - 1) / workers;

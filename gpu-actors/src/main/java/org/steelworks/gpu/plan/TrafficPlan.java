@@ -83,10 +83,7 @@ public record TrafficPlan(long gradients, long results, long all) {
                 Arrays.stream(bytes[1]).max().orElse(0));
     }
 
-    /**
-     * How long a step waits for a link that carries so many bytes a second both ways. Nothing of it is taken to pass while leaves are
-     * computed, though the last ones do.
-     */
+    /** Duration of the busiest machine's transfers, at this rate in each direction. */
     public double seconds(double bytesPerSecond) {
         return (gradients + results) / bytesPerSecond;
     }

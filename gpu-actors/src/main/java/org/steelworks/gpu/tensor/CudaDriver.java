@@ -23,7 +23,7 @@ public final class CudaDriver {
     private CudaDriver() {}
 
     /** The driver's reason why there is no GPU, or empty if it has one. */
-    static Optional<String> unavailable() {
+    public static Optional<String> unavailable() {
         try {
             int result = call("cuInit", 0);
             return result == SUCCESS ? Optional.empty() : Optional.of("the driver reports: " + error(result));

@@ -67,7 +67,8 @@ class MemoryPlanTest {
         MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 4, 2, 48, null, 256, true);
         assertThat(plan.masterWeights()).isEqualTo(2 * ELEMENTS);
         assertThat(plan.moments()).isEqualTo(4 * ELEMENTS);
-        assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS);
+        // the half that it does not hold, and a shared copy of the quarter that it distributes
+        assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS + ELEMENTS);
         // roots of three others for a quarter of the buckets, and another quarter that they reduce
         assertThat(plan.inbox()).isEqualTo(3 * ELEMENTS + ELEMENTS);
         // the leaf in work, a partial sum, and the quarter of the buckets that others read

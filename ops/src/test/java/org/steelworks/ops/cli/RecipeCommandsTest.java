@@ -186,6 +186,20 @@ class RecipeCommandsTest {
     }
 
     @Test
+    void planAcceptsSteelLlmsRecipeAndComparesItWithAGpu() throws IOException {
+        Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
+        String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
+
+        CliRun fits = CliRun.of("plan", example, "--set", data, "--gpu-memory", 80, "--json");
+        CliRun tooSmall = CliRun.of("plan", example, "--set", data, "--gpu-memory", 24);
+
+        assertThat(fits.exitCode()).as(fits.err()).isZero();
+        assertThat(JSON.readTree(fits.out()).path("tokens").asLong()).isEqualTo(1_080_000L * 1_048_576);
+        assertThat(tooSmall.exitCode()).isOne();
+        assertThat(tooSmall.err()).contains("of GPU memory, the GPU has 24.00 GiB", "train.micro_batch");
+    }
+
+    @Test
     void planCountsParametersAndMemory() throws IOException {
         CliRun run = CliRun.of("plan", recipe, "--workers", 2, "--json");
 
@@ -280,9 +294,13 @@ class RecipeCommandsTest {
         long busiest = network.path("gradient_bytes").asLong()
                 + network.path("result_bytes").asLong();
         assertThat(busiest).isBetween(gradient, 2 * gradient);
-        assertThat(network.path("step_seconds").asDouble()).isCloseTo(busiest / 125e6, withinPercentage(0.001));
-        assertThat(CliRun.of("plan", recipe, "--workers", 4, "--machines", 2).out())
-                .contains("busiest of 2 machines", "at 10Gbit");
+        double rate = Math.min(
+                125e6 * 1448 / 1514, network.path("data_plane_bytes_per_second").asDouble());
+        assertThat(network.path("step_seconds").asDouble()).isCloseTo(busiest / rate, withinPercentage(0.001));
+        assertThat(plan.path("scaling").findValuesAsText("workers")).containsExactly("2", "4", "8");
+        assertThat(CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--link", "1kbit")
+                        .out())
+                .contains("busiest of 2 machines", "at 1kbit", "More than 1 machine would not help");
         assertThat(CliRun.of("plan", recipe, "--workers", 2, "--machines", 3).err())
                 .contains("2 workers can be on 1 to 2 machines");
         assertThat(CliRun.of("plan", recipe, "--machines", 2, "--link", "fast").err())

@@ -29,6 +29,7 @@ import org.steelworks.data.tokenizer.TokenizerTraining;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.jobs.plan.Layout;
 import org.steelworks.ops.jobs.plan.PaceProbe;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
@@ -282,7 +283,8 @@ public final class OwnTextRun {
             RunSpec probe = FolderRun.read(
                             OwnTextRecipe.write(aside, model, oneStep, spec.workers(), FolderRun.DEFAULT_SEED))
                     .spec();
-            return PaceProbe.plan(probe, Workload.full(probe), spec.workers(), spec.workers(), spec.workers())
+            return new PaceProbe(probe, Workload.full(probe))
+                            .plan(Layout.local(spec.workers()), null)
                             .tokensPerSecond()
                     / OPTIMISM;
         } catch (IOException e) {

@@ -1,37 +1,44 @@
 package org.steelworks.ops.cli.recipe;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.bucket.BucketPlan;
-import org.steelworks.core.generation.Machines;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.KernelException;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.TrafficPlan;
+import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.jobs.files.Eta;
 import org.steelworks.ops.jobs.finetune.ExampleCount;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.finetune.Workload;
 import org.steelworks.ops.jobs.machine.MachineFacts;
+import org.steelworks.ops.jobs.plan.Layout;
 import org.steelworks.ops.jobs.plan.PaceProbe;
+import org.steelworks.ops.jobs.plan.TransportProbe;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.node.wiring.RecipeFiles;
 import picocli.CommandLine.Command;
@@ -79,6 +86,15 @@ public final class PlanCommand implements Callable<Integer> {
                     "Network bandwidth per machine, such as 1Gbit, 25Gbit or 400Mbit (default: ${DEFAULT-VALUE}).")
     private LinkRate link = LinkRate.of("10Gbit");
 
+    @Option(names = "--lab", description = "The machines are those of steel lab, so they share this machine's CPUs.")
+    private boolean lab;
+
+    @Option(
+            names = "--gpu-memory",
+            paramLabel = "GiB",
+            description = "Memory of one GPU (default: that of this machine's first GPU).")
+    private Double gpuMemory;
+
     @Option(
             names = "--dir",
             paramLabel = "D",
@@ -109,7 +125,10 @@ public final class PlanCommand implements Callable<Integer> {
                     "--machines " + machines + ": " + count + " workers can be on 1 to " + count
                             + " machines; --workers says how many there are in all");
         }
-        int here = (count + machines - 1) / machines;
+        if (gpuMemory != null && !(gpuMemory > 0)) {
+            throw new CommandFailure(CommandFailure.USAGE, "--gpu-memory must be a positive number of GiB, such as 80");
+        }
+        Layout layout = new Layout(count, machines, lab);
         if (dir != null && !Files.isDirectory(dir.resolve(TuningRun.FOLDER))) {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND,
@@ -122,32 +141,48 @@ public final class PlanCommand implements Callable<Integer> {
             HubRecipes.downloadTokenizer(spec, read);
         }
         Workload workload = Workload.of(run);
-        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, count, here);
+        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout);
         if (json) {
             spec.commandLine().getOut().println(plan.toPrettyString());
         } else {
-            print(plan);
+            PlanText.print(spec.commandLine().getOut(), plan);
         }
         RecipeWarnings.print(
                 read,
-                RecipeWarnings.here(read, count, machines),
+                RecipeWarnings.here(read, count, lab ? 1 : machines),
                 spec.commandLine().getErr());
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(read);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
-        MachineFacts machine = MachineFacts.read();
+        List<String> misfits = misfits(plan, lab ? count : layout.perMachine());
+        misfits.forEach(misfit -> spec.commandLine().getErr().println("does not fit: " + misfit));
+        if (!missing.isEmpty()) {
+            return CommandFailure.USAGE;
+        }
+        return misfits.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    /** @param here workers on this machine */
+    private static List<String> misfits(ObjectNode plan, int here) {
+        List<String> misfits = new ArrayList<>();
         JsonNode memory = plan.path("memory_per_worker");
         // workers of a machine have the reference in common
         long needed =
                 memory.path("total").asLong() * here - memory.path("reference").asLong() * (here - 1);
-        if (needed > machine.memoryBytes()) {
-            spec.commandLine()
-                    .getErr()
-                    .println("does not fit: " + here + " workers need " + size(needed) + ", this machine has "
-                            + size(machine.memoryBytes())
-                            + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
-            return missing.isEmpty() ? CommandFailure.FAILED : CommandFailure.USAGE;
+        long available = MachineFacts.read().memoryBytes();
+        // a machine that lacks the recipe's device is not the one that will train
+        if (needed > available && plan.has("pace")) {
+            misfits.add(here + " workers need " + PlanText.size(needed) + ", this machine has "
+                    + PlanText.size(available)
+                    + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
         }
-        return missing.isEmpty() ? 0 : CommandFailure.USAGE;
+        long onDevice = plan.at("/device_memory_per_worker/total").asLong();
+        long ofDevice = plan.path("device_memory_bytes").asLong(Long.MAX_VALUE);
+        if (onDevice > ofDevice) {
+            misfits.add("a worker needs " + PlanText.size(onDevice) + " of GPU memory, the GPU has "
+                    + PlanText.size(ofDevice)
+                    + "; lower train.micro_batch and raise train.accumulate, or set train.recompute_layers");
+        }
+        return misfits;
     }
 
     /** Says how a rate is written. */
@@ -162,9 +197,8 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    private static final double DAY = 86_400;
-
-    private ObjectNode plan(RunSpec run, Workload workload, int workers, int here) {
+    private ObjectNode plan(RunSpec run, Workload workload, Layout layout) throws IOException {
+        int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
@@ -219,12 +253,16 @@ public final class PlanCommand implements Callable<Integer> {
                     .put("gradients", device.gradients())
                     .put("activations", device.activations())
                     .put("total", device.total());
+            deviceMemory().ifPresent(bytes -> plan.put("device_memory_bytes", bytes));
         }
         long checkpoint = table.elements() * STATE_BYTES;
-        double wait = machines > 1 ? network(plan, table, run, replicas) : 0;
+        NetworkPlan network = machines > 1 ? network(plan, run, layout) : null;
         try {
-            PacePlan pace =
-                    PaceProbe.plan(run, workload, workers, here, replicas).waiting(wait, train.steps());
+            PaceProbe probe = new PaceProbe(run, workload);
+            PacePlan pace = probe.plan(layout, network);
+            if (network != null) {
+                scaling(plan, probe, layout, network);
+            }
             plan.putObject("pace")
                     .put("tokens_per_second", pace.tokensPerSecond())
                     .put("step_seconds", pace.stepSeconds())
@@ -239,6 +277,11 @@ public final class PlanCommand implements Callable<Integer> {
                                     run.checkpoint().everySteps()));
         } catch (DeviceMissingException e) {
             plan.put("pace_unknown", e.getMessage());
+        } catch (KernelException e) {
+            if (train.device() != TrainSpec.Device.CUDA) {
+                throw e;
+            }
+            plan.put("pace_unknown", "the GPU cannot compute a micro-batch: " + e.getMessage());
         }
         plan.put("checkpoint_bytes", checkpoint);
         double minutes = plan.path("pace").path("total_seconds").asDouble(Double.POSITIVE_INFINITY) / 60;
@@ -248,126 +291,41 @@ public final class PlanCommand implements Callable<Integer> {
         return plan;
     }
 
-    /** What a step waits for the machines' network, in seconds. */
-    private double network(ObjectNode plan, ParameterTable table, RunSpec run, int replicas) {
-        int workers = plan.path("workers").asInt();
-        TrafficPlan traffic = TrafficPlan.of(table, run.train(), Machines.even(machines, workers), replicas);
-        double wait = traffic.seconds(link.bytesPerSecond());
+    private OptionalLong deviceMemory() {
+        if (gpuMemory != null) {
+            return OptionalLong.of((long) (gpuMemory * (1L << 30)));
+        }
+        return CudaDriver.unavailable().isEmpty() ? OptionalLong.of(CudaDriver.memoryBytes()) : OptionalLong.empty();
+    }
+
+    /** Measures the data plane, and adds what a step sends between machines. */
+    private NetworkPlan network(ObjectNode plan, RunSpec run, Layout layout) throws IOException {
+        int cores = Runtime.getRuntime().availableProcessors();
+        int threads =
+                layout.perMachine() * AeronSettings.from(ConfigFactory.load()).tcpThreadsFor(cores);
+        NetworkPlan network =
+                new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
+        TrafficPlan traffic = layout.traffic(run);
         plan.putObject("network")
                 .put("machines", machines)
                 .put("link_bytes_per_second", link.bytesPerSecond())
+                .put("data_plane_bytes_per_second", network.dataPlaneBytesPerSecond())
                 .put("gradient_bytes", traffic.gradients())
                 .put("result_bytes", traffic.results())
                 .put("all_bytes", traffic.all())
-                .put("step_seconds", wait);
-        return wait;
+                .put("step_seconds", network.seconds(traffic));
+        return network;
     }
 
-    private void print(ObjectNode plan) {
-        PrintWriter out = spec.commandLine().getOut();
-        row(
-                out,
-                "parameters",
-                String.format(Locale.ROOT, "%,d", plan.path("parameters").asLong()));
-        row(out, "tokens", tokens(plan));
-        row(
-                out,
-                "workers",
-                plan.path("workers").asInt() + " for " + plan.path("leaves").asLong() + " leaves, "
-                        + plan.path("replicas").asInt() + " replicas of each bucket");
-        printMemory(out, "memory of a worker", plan.path("memory_per_worker"));
-        if (plan.has("device_memory_per_worker")) {
-            printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
-        }
-        if (plan.has("network")) {
-            JsonNode network = plan.path("network");
-            long busiest = network.path("gradient_bytes").asLong()
-                    + network.path("result_bytes").asLong();
-            row(
-                    out,
-                    "network",
-                    size(busiest) + " per step to and from the busiest of " + machines + " machines: "
-                            + duration(network.path("step_seconds").asDouble()) + " at " + link);
-        }
-        printPace(out, plan);
-        row(
-                out,
-                "disk",
-                size(plan.path("checkpoint_bytes").asLong()) + " per checkpoint, "
-                        + size(plan.path("checkpoints_bytes").asLong()) + " with those that are kept");
-    }
-
-    private static String tokens(ObjectNode plan) {
-        long steps = plan.path("steps").asLong();
-        long each = plan.path("tokens_per_step").asLong();
-        if (!plan.has("rows_per_step")) {
-            return String.format(
-                    Locale.ROOT,
-                    "%,d steps of %,d, %,d in all",
-                    steps,
-                    each,
-                    plan.path("tokens").asLong());
-        }
-        String rows = String.format(
-                Locale.ROOT,
-                "%,d rows of up to %,d (%,d on average, with padding)",
-                plan.path("rows_per_step").asLong(),
-                plan.path("longest_row").asLong(),
-                plan.path("mean_padded_row").asLong());
-        return steps == 0
-                ? "steps of " + rows
-                        + "; the step count is known once the examples are read (use --dir after the run has started)"
-                : String.format(Locale.ROOT, "%,d steps of %s", steps, rows);
-    }
-
-    private static void printMemory(PrintWriter out, String title, JsonNode parts) {
-        out.println(title);
-        parts.fields()
-                .forEachRemaining(part -> row(
-                        out,
-                        "  " + part.getKey().replace('_', ' '),
-                        size(part.getValue().asLong()) + (part.getKey().equals("activations") ? " (estimated)" : "")));
-    }
-
-    private static void printPace(PrintWriter out, ObjectNode plan) {
-        JsonNode pace = plan.path("pace");
-        if (pace.isMissingNode()) {
-            row(out, "pace", "unknown here: " + plan.path("pace_unknown").asText());
-            return;
-        }
-        row(
-                out,
-                "pace",
-                String.format(
-                        Locale.ROOT,
-                        "about %,.0f tokens/s, %s per step (extrapolated from a few layers on this machine)",
-                        pace.path("tokens_per_second").asDouble(),
-                        duration(pace.path("step_seconds").asDouble())));
-        double overhead = pace.path("overhead_seconds").asDouble();
-        double validation = pace.path("validation_seconds").asDouble();
-        row(
-                out,
-                "duration",
-                "about " + duration(pace.path("total_seconds").asDouble() + overhead)
-                        + (validation > 0 ? ", " + duration(validation) + " of it for validation" : "")
-                        + ", " + duration(overhead) + " for the start and checkpoints");
-    }
-
-    private static String duration(double seconds) {
-        if (seconds < 60) {
-            return String.format(Locale.ROOT, "%.2f s", seconds);
-        }
-        return seconds < DAY ? Eta.text(seconds) : String.format(Locale.ROOT, "%,.1f days", seconds / DAY);
-    }
-
-    private static void row(PrintWriter out, String name, String value) {
-        out.println(String.format(Locale.ROOT, "%-20s %s", name, value));
-    }
-
-    static String size(long bytes) {
-        if (bytes >= 1L << 30) {
-            return String.format(Locale.ROOT, "%.2f GiB", bytes / (double) (1L << 30));
-        }
-        return String.format(Locale.ROOT, "%.2f MiB", bytes / (double) (1L << 20));
+    /** Adds the step time with one machine, and with half, as many and twice as many as planned. */
+    private void scaling(ObjectNode plan, PaceProbe probe, Layout layout, NetworkPlan network) {
+        ArrayNode rows = plan.putArray("scaling");
+        IntStream.of(1, machines / 2, machines, 2 * machines).distinct().forEach(count -> {
+            Layout other = count == machines ? layout : layout.withMachines(count);
+            rows.addObject()
+                    .put("machines", count)
+                    .put("workers", other.workers())
+                    .put("step_seconds", probe.plan(other, network).stepSeconds());
+        });
     }
 }

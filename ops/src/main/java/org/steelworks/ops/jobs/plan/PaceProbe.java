@@ -16,6 +16,7 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.PacePlan.Shape;
 import org.steelworks.gpu.plan.PacePlan.Times;
@@ -37,10 +38,29 @@ public final class PaceProbe {
 
     private static final long SEED = 1;
 
-    private PaceProbe() {}
+    private final RunSpec run;
+    private final Workload workload;
+    /** With the rows of all answers. */
+    private final TrainSpec train;
 
-    /** Takes a few seconds and the memory of a few layers. */
-    public static Times measure(RunSpec run, Shape shape) {
+    private final Shape shape;
+    private final Times times;
+    /** For all answers to one prompt; 0 unless the run generates. */
+    private final double generationSeconds;
+
+    /** Measures, which takes a few seconds and the memory of a few layers. */
+    public PaceProbe(RunSpec run, Workload workload) {
+        ObjectiveSpec objective = run.objective();
+        this.run = run;
+        this.workload = workload;
+        this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
+        this.shape = Shape.of(train, run.model().spec(), workload.length());
+        this.times = measure(run, shape);
+        this.generationSeconds =
+                objective == null || objective.grpo() == null ? 0 : GenerationProbe.measure(run, shape);
+    }
+
+    private static Times measure(RunSpec run, Shape shape) {
         try (DeviceThread device =
                 DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
             return device.call("measure steps", () -> {
@@ -90,40 +110,36 @@ public final class PaceProbe {
     }
 
     /**
-     * What a run will take; one whose model writes answers: where none ends early.
+     * What the run will take, if no generated answer ends early.
      *
-     * @param workers in all
-     * @param here how many of them a machine like this one has
+     * @param network null for one machine
      */
-    public static PacePlan plan(RunSpec run, Workload workload, int workers, int here, int replicas) {
-        ModelSpec model = run.model().spec();
-        int length = workload.length();
-        ObjectiveSpec objective = run.objective();
-        TrainSpec train = objective == null ? run.train() : run.train().withRows(objective.rows());
-        Shape shape = Shape.of(train, model, length);
-        double busy = run.train().device() == TrainSpec.Device.CUDA
-                ? (double) here / Math.max(1, CudaDevices.here().names().size())
-                : (double) here
-                        * run.cluster().threadsPerWorker()
-                        / Runtime.getRuntime().availableProcessors();
+    public PacePlan plan(Layout layout, NetworkPlan network) {
+        int workers = layout.activeWorkers(run);
+        int here = Math.min(workers, layout.perMachine());
+        boolean cuda = train.device() == TrainSpec.Device.CUDA;
+        int busyCores = cuda ? here : here * run.cluster().threadsPerWorker();
+        double slowdown = Math.max(
+                1, busyCores / (cuda ? Math.max(1, CudaDevices.here().names().size()) : layout.cores()));
         PacePlan pace = PacePlan.of(
-                model,
+                run.model().spec(),
                 train,
-                length,
+                workload.length(),
                 shape,
-                measure(run, shape),
+                times,
                 workers,
-                replicas,
-                1 / Math.max(1, busy),
+                layout.replicas(run),
+                1 / slowdown,
                 new PacePlan.Validation(workload.validationBatches(), workload.validationLength()));
-        if (objective != null && objective.needsStart()) {
+        if (run.objective() != null && run.objective().needsStart()) {
             pace = pace.comparing(train.steps());
         }
-        if (objective != null && objective.grpo() != null) {
-            long prompts = (train.leaves() + (long) workers - 1)
-                    / workers
-                    * run.train().leafSequences();
-            pace = pace.waiting(prompts * GenerationProbe.measure(run, shape) * Math.max(1, busy), train.steps());
+        long leaves = (train.leaves() + (long) workers - 1) / workers;
+        pace = pace.waiting(leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        if (layout.machines() > 1) {
+            double added = network.added(
+                    layout.traffic(run), pace.stepSeconds(), leaves * train.accumulate(), busyCores, layout.cores());
+            pace = pace.waiting(added, train.steps());
         }
         // as in the metrics of a run, a row counts as data.sequence_length tokens
         double tokens = (double) train.globalBatch() * run.data().sequenceLength();

@@ -1,0 +1,25 @@
+package org.steelworks.gpu.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import org.junit.jupiter.api.Test;
+
+class NetworkPlanTest {
+    private static final TrafficPlan GIGABYTE = new TrafficPlan(500_000_000, 500_000_000, 2_000_000_000);
+
+    @Test
+    void theSlowerOfLinkAndDataPlaneBoundsATransfer() {
+        assertThat(new NetworkPlan(1e8, 2e-9, 1).seconds(GIGABYTE)).isCloseTo(10 * 1514 / 1448.0, within(1e-9));
+        assertThat(new NetworkPlan(5e10, 2e-9, 4).seconds(GIGABYTE)).isCloseTo(0.5, within(1e-9));
+    }
+
+    @Test
+    void aTransferOverlapsWithTheBackwardPassOnlyIfACoreIsFree() {
+        NetworkPlan network = new NetworkPlan(5e10, 2e-9, 1);
+
+        assertThat(network.added(GIGABYTE, 3, 2, 1, 2)).isCloseTo(1.5, within(1e-9));
+        assertThat(network.added(GIGABYTE, 3, 2, 1, 1)).isCloseTo(2, within(1e-9));
+        assertThat(network.added(GIGABYTE, 3, 2, 1, 0.5)).isCloseTo(4, within(1e-9));
+    }
+}
