@@ -49,17 +49,23 @@ def causal_bounds(self: __torch__.Kernels, ranges: List[List[int]], heads_BSHE: 
     i = 0
     for b in range(B):
       while i < torch.len(ranges) and ranges[i][1] <= (b + 1) * S:
-        torch.append(bounds, ranges[i][1])
+        if ranges[i][1] != bounds[-1]:
+          torch.append(bounds, ranges[i][1])
         i = i + 1
       if bounds[-1] != (b + 1) * S:
         torch.append(bounds, (b + 1) * S)
     r = torch.to(torch.tensor(bounds, dtype=3), ops.prim.device(heads_BSHE), 3, True, False)
   return r
 
+# As adds_keys.
+def range_adds_keys(self: __torch__.Kernels, ranges: List[List[int]], i: int) -> bool:
+  return i > 0 and ranges[i][0] < ranges[i - 1][1]
+
 def range_of(self: __torch__.Kernels, qkv: List[Tensor], at: List[int]) -> List[Tensor]:
   return [torch.slice(qkv[0], 0, at[0], at[1]), torch.slice(qkv[1], 0, at[2], at[3]), torch.slice(qkv[2], 0, at[2], at[3])]
 
-# [attended (B, H, S, E), log-sum-exps]. Padding that attends to the example before it gets a call of its own.
+# [attended (B, H, S, E), log-sum-exps]. Padding that attends to the example before it gets a call of its own, and so do
+# the answers that attend to a shared prompt.
 def flash_attend(self: __torch__.Kernels, heads_BSHE: Tensor, parts: Optional[Tensor], dims: List[int]) -> List[Tensor]:
   S = torch.size(heads_BSHE, 1)
   longest = ops.prim.max(S, 2)
@@ -73,8 +79,13 @@ def flash_attend(self: __torch__.Kernels, heads_BSHE: Tensor, parts: Optional[Te
       queries = (self).even_bounds(1, at[1] - at[0], heads_BSHE, )
       keys = (self).even_bounds(1, at[3] - at[2], heads_BSHE, )
       own = (self).flash((self).range_of(qkv, at, ), queries, keys, longest, False, )
-      torch.copy_(torch.slice(r[0], 0, at[0], at[1]), own[0])
-      torch.copy_(torch.slice(r[1], 1, at[0], at[1]), own[1])
+      out = torch.slice(r[0], 0, at[0], at[1])
+      lse = torch.slice(r[1], 1, at[0], at[1])
+      if (self).range_adds_keys(ranges, i, ):
+        merged = (self).merge_attention(torch.transpose(out, 0, 1), lse, torch.transpose(own[0], 0, 1), own[1], )
+      else:
+        torch.copy_(out, own[0])
+        torch.copy_(lse, own[1])
   return [(self).heads_first(r[0], S, ), r[1]]
 
 # [N, H, E] -> [B, H, S, E].
@@ -95,7 +106,7 @@ def flash_attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, heads_BSHE: T
   if parts is not None:
     causal_lse = torch.clone(lse)
   for i in range(torch.len(ranges)):
-    if ranges[i][0] != ranges[i][2]:
+    if ranges[i][0] != ranges[i][2] and not (self).range_adds_keys(ranges, i, ):
       torch.fill_(torch.slice(causal_lse, 1, ranges[i][0], ranges[i][1]), inf)
   d = (self).flash_backward(g, qkv, out, causal_lse, bounds, bounds, longest, True, )
   for i in range(torch.len(ranges)):

@@ -118,7 +118,8 @@ def attend_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Tensor], 
 
 # Examples that share a row do not see each other, and what mixes all positions must not see padding: then parts has one entry
 # [row, first query, end of queries, first key, end of keys] for each stretch that attends by itself. It is causal where queries
-# and keys begin together. Queries without a part attend to nothing.
+# and keys begin together. Queries without a part attend to nothing. A part may also add keys to the queries of the parts
+# directly before it: so the answers of a group attend to their shared prompt.
 def stretch(self: __torch__.Kernels, x_BHSE: Tensor, parts: Tensor, part: int, keys: int) -> Tensor:
   row = int(parts[5 * part])
   first = int(parts[5 * part + 1 + 2 * keys])
@@ -128,14 +129,30 @@ def stretch(self: __torch__.Kernels, x_BHSE: Tensor, parts: Tensor, part: int, k
 def together(self: __torch__.Kernels, parts: Tensor, part: int) -> bool:
   return int(parts[5 * part + 1]) == int(parts[5 * part + 3])
 
+def adds_keys(self: __torch__.Kernels, parts: Tensor, part: int) -> bool:
+  return part > 0 and int(parts[5 * part]) == int(parts[5 * part - 5]) and int(parts[5 * part + 1]) < int(parts[5 * part - 3])
+
+# In place: attention to some keys, [.., S, E] with log-sum-exps [.., S], becomes attention to these and further keys. Given the
+# merged results, the backward pass of each set of keys computes its share of the gradients.
+def merge_attention(self: __torch__.Kernels, attended: Tensor, lse: Tensor, more: Tensor, more_lse: Tensor) -> Tensor:
+  share = torch.unsqueeze(torch.sigmoid(torch.sub(more_lse, lse)), -1)
+  torch.copy_(attended, torch.lerp(torch.to(attended, 6), torch.to(more, 6), share))
+  return torch.copy_(lse, torch.logaddexp(lse, more_lse))
+
 def attend_apart(self: __torch__.Kernels, qkv: List[Tensor], parts: Tensor) -> List[Tensor]:
   attended = torch.zeros_like(qkv[0])
   lse_BHS = torch.zeros(torch.slice(torch.size(qkv[0]), 0, 3), dtype=6, device=ops.prim.device(qkv[0]))
   for i in range(torch.size(parts, 0) // 5):
     query = (self).stretch(qkv[0], parts, i, 0, )
     own = (self).attend(query, (self).stretch(qkv[1], parts, i, 1, ), (self).stretch(qkv[2], parts, i, 1, ), (self).together(parts, i, ), )
-    torch.copy_((self).stretch(attended, parts, i, 0, ), own[0])
-    torch.copy_((self).stretch(lse_BHS, parts, i, 0, ), torch.slice(own[1], 2, 0, torch.size(query, 2)))
+    out = (self).stretch(attended, parts, i, 0, )
+    lse = (self).stretch(lse_BHS, parts, i, 0, )
+    own_lse = torch.slice(own[1], 2, 0, torch.size(query, 2))
+    if (self).adds_keys(parts, i, ):
+      merged = (self).merge_attention(out, lse, own[0], own_lse, )
+    else:
+      torch.copy_(out, own[0])
+      torch.copy_(lse, own_lse)
   return [attended, lse_BHS]
 
 def attend_apart_backward(self: __torch__.Kernels, g_BHSE: Tensor, qkv: List[Tensor], attended: Tensor, lse_BHS: Tensor, parts: Tensor) -> List[Tensor]:
@@ -259,15 +276,23 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
   query = torch.transpose(torch.slice(heads_1SHE, 2, 0, H), 1, 2)
   torch.copy_(torch.slice(keys, 2, past, past + S), torch.transpose(torch.slice(heads_1SHE, 2, H, H + K), 1, 2))
   torch.copy_(torch.slice(values, 2, past, past + S), torch.transpose(torch.slice(heads_1SHE, 2, H + K, H + 2 * K), 1, 2))
-  key = torch.to((self).repeat_heads(torch.slice(keys, 2, 0, past + S), H // K, ), ops.prim.dtype(query))
-  value = torch.to((self).repeat_heads(torch.slice(values, 2, 0, past + S), H // K, ), ops.prim.dtype(query))
-  if past == 0:
-    attended = torch.scaled_dot_product_attention(query, key, value, None, 0., True)
-  elif S == 1:
-    attended = torch.scaled_dot_product_attention(query, key, value, None, 0., False)
+  key = torch.slice(keys, 2, 0, past + S)
+  value = torch.slice(values, 2, 0, past + S)
+  T = ops.prim.dtype(query)
+  if S == 1 and (self).reads_cache_in_place(dims, ):
+    # The query heads of a key head act as its positions, and take the cache's type.
+    grouped = torch.to(torch.reshape(query, [1, K, H // K, -1]), ops.prim.dtype(keys))
+    attended = torch.to(torch.reshape(torch.scaled_dot_product_attention(grouped, key, value, None, 0., False), [1, H, 1, -1]), T)
   else:
-    visible = torch.tril(torch.ones([S, past + S], dtype=11, device=ops.prim.device(heads_1SHE)), past)
-    attended = torch.scaled_dot_product_attention(query, key, value, visible, 0., False)
+    key = torch.to((self).repeat_heads(key, H // K, ), T)
+    value = torch.to((self).repeat_heads(value, H // K, ), T)
+    if past == 0:
+      attended = torch.scaled_dot_product_attention(query, key, value, None, 0., True)
+    elif S == 1:
+      attended = torch.scaled_dot_product_attention(query, key, value, None, 0., False)
+    else:
+      visible = torch.tril(torch.ones([S, past + S], dtype=11, device=ops.prim.device(heads_1SHE)), past)
+      attended = torch.scaled_dot_product_attention(query, key, value, visible, 0., False)
   return attended
 
 # A layer on new positions of several sequences. caches = keys of each, then values of each; rows of h beyond them are idle.

@@ -46,6 +46,10 @@ def head_size(self: __torch__.Kernels, dims: List[int]) -> int:
 def normalizes_heads(self: __torch__.Kernels, dims: List[int]) -> bool:
   return dims[24] != 0
 
+# Whether attention of a single new position reads the KV cache in place. That rounds differently: see Arithmetic.java.
+def reads_cache_in_place(self: __torch__.Kernels, dims: List[int]) -> bool:
+  return dims[26] == 1
+
 def feed_forward_sizes(self: __torch__.Kernels, dims: List[int]) -> List[int]:
   return torch.slice(dims, 14, 20)
 

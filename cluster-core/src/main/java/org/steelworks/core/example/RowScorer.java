@@ -6,7 +6,7 @@ public interface RowScorer {
     /**
      * The sums of the log-probabilities of the learnt tokens, one for each row.
      *
-     * @param rows of marked tokens, one after another
+     * @param rows of marked tokens, one after another: the chosen and the rejected answer of each pair
      */
     double[] score(int[] rows, int count);
 }

@@ -29,14 +29,25 @@ public record Fingerprint(Map<String, String> items) {
     public Optional<Reason> mismatch(Fingerprint other) {
         return differing(other)
                 .findFirst()
-                .map(name -> ReasonCode.FINGERPRINT_DIFFERS.of(name, other.items.get(name), items.get(name)));
+                .map(name -> ReasonCode.FINGERPRINT_DIFFERS.of(name, other.item(name), item(name)));
     }
 
     /** Every item that another fingerprint has otherwise, in words such as {@code threads was 1, now 2}. */
     public List<String> changes(Fingerprint other) {
         return differing(other)
-                .map(name -> name + " was " + said(items.get(name)) + ", now " + said(other.items.get(name)))
+                .map(name -> name + " was " + said(item(name)) + ", now " + said(other.item(name)))
                 .toList();
+    }
+
+    /** The same machine with another arithmetic, provided that no other item depends on it. */
+    public Fingerprint with(Arithmetic arithmetic) {
+        Map<String, String> changed = new TreeMap<>(items);
+        arithmetic.nameIn(changed);
+        return new Fingerprint(changed);
+    }
+
+    private String item(String name) {
+        return name.equals(Arithmetic.ITEM) ? items.getOrDefault(name, Arithmetic.V1.number()) : items.get(name);
     }
 
     private Stream<String> differing(Fingerprint other) {

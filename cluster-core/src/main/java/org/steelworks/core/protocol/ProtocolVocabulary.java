@@ -3,6 +3,7 @@ package org.steelworks.core.protocol;
 import java.util.List;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
@@ -122,6 +123,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 SlotProtocol.ExpelIfSilent.class,
                 Reason.class,
                 SlotProtocol.Leaving.class,
-                StepNotice.WithoutTcp.class);
+                StepNotice.WithoutTcp.class,
+                Arithmetic.class);
     }
 }

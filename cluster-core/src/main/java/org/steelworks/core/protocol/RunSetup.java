@@ -1,9 +1,12 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -19,6 +22,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param validationBatches micro-batches of a validation; 0 where the run validates nothing
  * @param objective what it makes of its samples; null where they are plain text
  * @param threads the recipe's threads per worker; see {@link #threadsOn}
+ * @param arithmetic of the run's chapter; always the first for pretraining and SFT, which have only one
  */
 public record RunSetup(
         RunId run,
@@ -30,8 +34,15 @@ public record RunSetup(
         long checkpointEvery,
         int validationBatches,
         ObjectiveSpec objective,
-        int threads)
+        int threads,
+        Arithmetic arithmetic)
         implements WireMessage {
+
+    public RunSetup {
+        if (objective == null || objective.kind() == RunKind.SFT) {
+            arithmetic = Arithmetic.V1;
+        }
+    }
     /** A run whose recipe has one thread per worker. */
     public RunSetup(
             RunId run,
@@ -43,7 +54,18 @@ public record RunSetup(
             long checkpointEvery,
             int validationBatches,
             ObjectiveSpec objective) {
-        this(run, model, train, sequenceLength, init, checkpoints, checkpointEvery, validationBatches, objective, 1);
+        this(
+                run,
+                model,
+                train,
+                sequenceLength,
+                init,
+                checkpoints,
+                checkpointEvery,
+                validationBatches,
+                objective,
+                1,
+                Arithmetic.NEWEST);
     }
 
     /** A run that learns plain text. */
@@ -65,6 +87,26 @@ public record RunSetup(
      */
     public int threadsOn(int nodeThreads) {
         return train.device() == TrainSpec.Device.CUDA && nodeThreads == 1 ? threads : nodeThreads;
+    }
+
+    public RunSetup with(Arithmetic other) {
+        return new RunSetup(
+                run,
+                model,
+                train,
+                sequenceLength,
+                init,
+                checkpoints,
+                checkpointEvery,
+                validationBatches,
+                objective,
+                threads,
+                other);
+    }
+
+    /** The setup for a chapter's fingerprint; unchanged if that is null. */
+    public RunSetup matching(Fingerprint fingerprint) {
+        return fingerprint == null ? this : with(Arithmetic.of(fingerprint));
     }
 
     /** Numbers of a sample. */

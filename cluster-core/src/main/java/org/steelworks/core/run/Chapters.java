@@ -4,8 +4,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.Doubt;
@@ -20,13 +22,16 @@ final class Chapters {
     private final ActorContext<RunCoordinator.Command> context;
     private final Consumer<RunDriver.Step> journal;
     private final Strangers strangers;
+    /** Whether the run had a worker before this coordinator started. */
+    private final boolean resumed;
+
     private Chapter chapter;
     private boolean turning;
 
     Chapters(
             RunAssignment assignment,
             Chapter journalled,
-            Chapter found,
+            RunPorts.History found,
             RunPorts ports,
             ActorContext<RunCoordinator.Command> context,
             Consumer<RunDriver.Step> journal) {
@@ -35,7 +40,8 @@ final class Chapters {
         this.context = context;
         this.journal = journal;
         this.strangers = new Strangers(assignment);
-        this.chapter = ofFolder(journalled, found);
+        this.chapter = ofFolder(journalled, found.chapter());
+        this.resumed = chapter.fingerprint() != null || found.recorded() > 0;
     }
 
     /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */
@@ -56,6 +62,16 @@ final class Chapters {
 
     Chapter current() {
         return chapter;
+    }
+
+    /**
+     * What workers are told. A request for a new chapter gives them the newest arithmetic. If the run has an older one, their
+     * fingerprints then differ from the run's, which starts the chapter.
+     */
+    RunSetup setup() {
+        return resumed && strangers.asked()
+                ? assignment.setup().with(Arithmetic.NEWEST)
+                : assignment.setup().matching(chapter.fingerprint());
     }
 
     /** Whether the files are beginning another chapter: until then no worker joins. */

@@ -5,6 +5,7 @@ import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
@@ -16,7 +17,7 @@ import org.steelworks.core.spec.TrainSpec;
 /**
  * What a coordinator is to run.
  *
- * @param setup what workers must know
+ * @param setup what workers must know, with the arithmetic of the run's first chapter
  * @param plan what generations are formed by
  * @param workers how many workers it may claim
  * @param fence fencing number of the scheduler that starts it
@@ -33,6 +34,11 @@ public record RunAssignment(
     /** The same, with what was asked for. */
     public RunAssignment withNewChapter(boolean asked) {
         return new RunAssignment(setup, plan, workers, fence, otherMachines, asked);
+    }
+
+    /** The same for a run that began with this arithmetic. */
+    public RunAssignment begunWith(Arithmetic arithmetic) {
+        return new RunAssignment(setup.with(arithmetic), plan, workers, fence, otherMachines, newChapter);
     }
 
     /**
@@ -63,7 +69,8 @@ public record RunAssignment(
                 spec.checkpoint().everySteps(),
                 validationBatches,
                 spec.objective(),
-                spec.cluster().threadsPerWorker());
+                spec.cluster().threadsPerWorker(),
+                Arithmetic.NEWEST);
         int[] elements = BucketPlan.of(ParameterTable.of(spec.model().spec())).buckets().stream()
                 .mapToInt(Bucket::length)
                 .toArray();

@@ -83,7 +83,7 @@ final class RunDriver implements CoordinatorPort {
         this.context = context;
         this.log = context.getLog();
         this.startNs = nowNs();
-        this.chapters = new Chapters(assignment, state.chapter(), history.chapter(), ports, context, steps::add);
+        this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, steps::add);
         this.handedOver = history.recorded();
         this.durable = history.recorded();
         this.machine = new CoordinatorMachine(assignment.plan(), this, history.recorded(), history.published());

@@ -85,7 +85,7 @@ final class WorkerRoster {
         // a slot names its worker only when it is claimed, so any of them may be a missing holder's
         boolean searching = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
         for (ActorRef<ToSlot> slot : slots.toClaim(searching ? Integer.MAX_VALUE : limit, now)) {
-            slot.tell(new SlotProtocol.Claim(assignment.setup(), inbox));
+            slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
         }
         for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
             Member member = slots.memberOf(slot);

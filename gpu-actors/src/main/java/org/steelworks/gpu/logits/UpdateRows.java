@@ -53,7 +53,11 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         int[] order = IntStream.range(0, grid.rows)
                 .map(row -> kind == RunKind.DPO ? row / 2 + row % 2 * (grid.rows / 2) : row)
                 .toArray();
-        return kind == RunKind.GRPO ? grid.answers(order) : grid.labelled(order);
+        UpdateRows rows = kind == RunKind.GRPO ? grid.answers(order) : grid.labelled(order);
+        return kind == RunKind.SFT
+                ? rows
+                : new UpdateRows(
+                        rows.batch.inGroups(kind == RunKind.DPO ? 2 : grid.rows), order, rows.advantages, rows.before);
     }
 
     /**

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.model;
 
 import java.util.Map;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -21,12 +22,18 @@ public final class FingerprintItems {
      * @param length positions of a sequence
      */
     public static Map<String, String> of(
-            KernelLibrary library, ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
+            KernelLibrary library,
+            ModelSpec model,
+            TrainSpec train,
+            ObjectiveSpec objective,
+            int length,
+            Arithmetic arithmetic) {
         Map<String, String> items = DeviceFacts.items(library);
         Placement placement = library.memory().placement();
         // tests compare the bits of kernel texts on a CPU only
         KernelResults known = placement == Placement.CUDA ? KernelResults.NONE : KernelResults.ofResources();
-        items.put("kernels", known.name(library.source(), TrainingKernels.of(model, objective)));
+        items.put("kernels", known.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
+        arithmetic.nameIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), placement)));
         items.put("gradient.squares", GradientMean.SQUARES);
         items.put("precision", train.precision().key());

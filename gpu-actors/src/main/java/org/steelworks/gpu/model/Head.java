@@ -129,28 +129,53 @@ final class Head {
 
     /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
     Result forwardBackwardOfLearnt(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean adding) {
-        int[] learnt = IntStream.range(0, batch.positions())
-                .filter(position -> batch.target(position) != pass.loss.ignoreIndex())
-                .toArray();
-        ByteBuffer positions = AlignedBuffers.allocate(DType.I64, learnt.length);
-        ByteBuffer targets = AlignedBuffers.allocate(DType.I64, learnt.length);
-        for (int position : learnt) {
-            positions.putLong(position);
-            targets.putLong(batch.target(position));
-        }
+        MicroBatch row = LearntTokens.of(
+                        batch, IntStream.range(0, batch.positions()).toArray())
+                .row();
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor index = scope.own(library.input(positions.flip(), DType.I64, learnt.length));
-            Pass taken = new Pass(
-                    pass.weights,
-                    scope.own(library.kernel("take_rows").call(pass.h, index)),
-                    scope.own(library.input(targets.flip(), DType.I64, 1, learnt.length)),
-                    pass.loss,
-                    pass.cancellation);
-            Result result = forwardBackward(taken, rowFactor, sums, adding);
-            return new Result(
-                    result.lossSum(),
-                    library.kernel("take_rows_backward").call(scope.own(result.gradient()), index, pass.h));
+            Taken taken = take(pass, row, scope);
+            Result result = forwardBackward(taken.pass, rowFactor, sums, adding);
+            return new Result(result.lossSum(), putBack(scope.own(result.gradient()), taken, pass));
         }
+    }
+
+    /** As {@link #weighted}, with logits for the learnt tokens only. */
+    Weighed weightedOfLearnt(
+            Pass pass,
+            LearntTokens learnt,
+            TokenObjective objective,
+            double factor,
+            DeviceVectors sums,
+            boolean adding) {
+        MicroBatch row = learnt.row();
+        try (TensorScope scope = new TensorScope()) {
+            Taken taken = take(pass, row, scope);
+            Weighed result = weighted(taken.pass, row, learnt.onRow(objective), factor, sums, adding);
+            return new Weighed(result.loss(), putBack(scope.own(result.gradient()), taken, pass));
+        }
+    }
+
+    /** As {@link #seen(Pass, MicroBatch, boolean)}, with logits for the learnt tokens only. */
+    TokenObjective.Seen seenOfLearnt(Pass pass, LearntTokens learnt, boolean entropy) {
+        MicroBatch row = learnt.row();
+        try (TensorScope scope = new TensorScope()) {
+            return learnt.spread(seen(take(pass, row, scope).pass, row, entropy));
+        }
+    }
+
+    /** A pass over some positions of another one, and their indices there. */
+    private record Taken(Pass pass, DeviceTensor index) {}
+
+    /** @param row see {@link LearntTokens#row} */
+    private Taken take(Pass pass, MicroBatch row, TensorScope scope) {
+        DeviceTensor index = scope.own(library.input(row.ids(), DType.I64, row.length()));
+        DeviceTensor h = scope.own(library.kernel("take_rows").call(pass.h, index));
+        DeviceTensor targets = scope.own(library.input(row.targets(), DType.I64, 1, row.length()));
+        return new Taken(new Pass(pass.weights, h, targets, pass.loss, pass.cancellation), index);
+    }
+
+    private DeviceTensor putBack(DeviceTensor gradient, Taken taken, Pass whole) {
+        return library.kernel("take_rows_backward").call(gradient, taken.index, whole.h);
     }
 
     /**

@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.util.Arrays;
 import java.util.stream.LongStream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.LayerPart;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -17,7 +18,7 @@ final class KernelLayout {
      *
      * @param widened whether bf16 products are made in fp32
      */
-    static long[] dims(ParameterTable table, boolean widened) {
+    static long[] dims(ParameterTable table, boolean widened, Arithmetic arithmetic) {
         ModelSpec spec = table.spec();
         LongStream sizes = LongStream.of(
                 spec.hiddenSize(),
@@ -30,7 +31,8 @@ final class KernelLayout {
                 spec.feedForward().mlp() == MlpKind.SENET ? 1 : 0,
                 widened ? 1 : 0,
                 spec.attention().headSize());
-        return LongStream.concat(sizes, Arrays.stream(LayerPart.values()).mapToLong(table::length))
+        LongStream parts = Arrays.stream(LayerPart.values()).mapToLong(table::length);
+        return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic == Arithmetic.V1 ? 0 : 1))
                 .toArray();
     }
 

@@ -16,8 +16,9 @@ import org.steelworks.core.tensor.DType;
  * @param batch sequences
  * @param length positions of each
  * @param layout where they have examples and padding
+ * @param group how many consecutive rows answer the same prompt; 0 where rows are unrelated
  */
-public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout) {
+public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int group) {
     /** Target of a position whose next token is only read. */
     public static final int NOT_LEARNT = -100;
 
@@ -36,7 +37,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
 
     /** Of plain text. */
     MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length) {
-        this(ids, targets, batch, length, RowLayout.whole(batch, length));
+        this(ids, targets, batch, length, RowLayout.whole(batch, length), 0);
     }
 
     /**
@@ -91,7 +92,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
             }
             rows.add(new RowLayout.Row(firsts.build().toArray(), end));
         }
-        return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows));
+        return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows), 0);
     }
 
     /** Given ids and targets, both row-major. */
@@ -109,7 +110,20 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
      * @param ends where the padding of each row begins
      */
     public MicroBatch padded(int... ends) {
-        return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends));
+        return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends), group);
+    }
+
+    /** The same rows as groups of answers to one prompt each. Passes with a {@code TokenObjective} compute that prompt once. */
+    public MicroBatch inGroups(int size) {
+        if (size < 1 || batch % size != 0) {
+            throw new IllegalArgumentException(batch + " rows cannot be split into groups of " + size);
+        }
+        return new MicroBatch(ids, targets, batch, length, layout, size);
+    }
+
+    /** The token of a position, row after row. */
+    long id(int position) {
+        return ids.getLong(ids.position() + position * Long.BYTES);
     }
 
     /** The target of a position, row after row. */
@@ -127,7 +141,7 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         long counted = 0;
         for (int i = 0; i < positions(); i++) {
             long target = target(i);
-            check("token id", ids.getLong(ids.position() + i * Long.BYTES), i, vocabulary);
+            check("token id", id(i), i, vocabulary);
             if (target != ignored) {
                 check("target", target, i, vocabulary);
                 counted++;

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.model;
 
+import java.util.stream.IntStream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -21,18 +23,20 @@ final class Network implements AutoCloseable {
     final DecoderLayer layer;
     final Head head;
     private final TensorScope constants = new TensorScope();
+    private final Arithmetic arithmetic;
     private final DeviceTensor dims;
     private final RotaryTable rotary;
     private final Kernel embeddingForward;
     private final Kernel embeddingBackward;
 
-    Network(KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
+    Network(KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
+        this.arithmetic = arithmetic;
         this.table = table;
         this.spec = table.spec();
         this.library = library;
         this.memory = library.memory();
-        this.dims = constants.own(
-                memory.integers(KernelLayout.dims(table, !DeviceFacts.multipliesBfloat16(memory.placement()))));
+        this.dims = constants.own(memory.integers(
+                KernelLayout.dims(table, !DeviceFacts.multipliesBfloat16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         Narrowing narrowing = new Narrowing(library, precision);
         this.rotary = new RotaryTable(library, spec);
@@ -87,6 +91,31 @@ final class Network implements AutoCloseable {
                 : new DecoderLayer.Places(plain.cos(), plain.sin(), parts);
     }
 
+    /**
+     * What a pass with a {@code TokenObjective} computes.
+     *
+     * @param batch what the layers compute
+     * @param learnt what the head computes; null for all positions
+     */
+    record Arranged(MicroBatch batch, DecoderLayer.Places places, LearntTokens learnt) {}
+
+    /** Groups share their prompt, unless the model lets a prompt's positions see the answer. */
+    Arranged arrange(MicroBatch batch, TensorScope scope) {
+        long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.NOT_LEARNT);
+        if (arithmetic == Arithmetic.V1 || batch.group() == 0 || targets == 0) {
+            return new Arranged(batch, places(batch, scope), null);
+        }
+        if (mixesPositions() || batch.layout().packed()) {
+            int[] all = IntStream.range(0, batch.positions()).toArray();
+            return new Arranged(batch, places(batch, scope), LearntTokens.of(batch, all));
+        }
+        SharedPrompts shared = SharedPrompts.of(batch);
+        return new Arranged(
+                shared.row(batch),
+                placesAt(1, shared.positions(batch), scope.own(memory.integers(shared.parts())), scope),
+                LearntTokens.of(batch, shared.origins()));
+    }
+
     /** Whether a position's output depends on later ones of the same pass. */
     boolean mixesPositions() {
         return spec.feedForward().mixesPositions();
@@ -106,7 +135,15 @@ final class Network implements AutoCloseable {
 
     /** Output of the last layer, without a graph. */
     DeviceTensor hidden(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
-        DecoderLayer.Places places = places(batch, scope);
+        return hidden(batch, places(batch, scope), weights, scope, cancellation);
+    }
+
+    DeviceTensor hidden(
+            MicroBatch batch,
+            DecoderLayer.Places places,
+            DeviceVectors weights,
+            TensorScope scope,
+            Cancellation cancellation) {
         DeviceTensor h = embed(ids(batch, scope), weights, scope);
         for (int section = 1; section <= spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));

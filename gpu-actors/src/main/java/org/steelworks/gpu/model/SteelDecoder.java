@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -36,13 +37,19 @@ public final class SteelDecoder implements AutoCloseable {
      * @throws DeviceMissingException when the GPU does not support the model's head size or the precision
      */
     public SteelDecoder(KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
+        this(library, table, precision, Arithmetic.NEWEST);
+    }
+
+    /** The same with the arithmetic of a run's chapter. */
+    public SteelDecoder(
+            KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         if (library.memory().placement() == Placement.CUDA) {
             CudaSupportRule.refusal(table.spec().attention().headSize(), precision, CudaDriver.capability())
                     .ifPresent(why -> {
                         throw new DeviceMissingException(why);
                     });
         }
-        this.network = new Network(library, table, precision);
+        this.network = new Network(library, table, precision, arithmetic);
     }
 
     public ParameterTable table() {
@@ -155,13 +162,19 @@ public final class SteelDecoder implements AutoCloseable {
      */
     public TokenObjective.Seen seen(
             MicroBatch batch, DeviceVectors weights, boolean entropies, BooleanSupplier cancelled) {
-        batch.checkedTargets(network.spec.vocabSize(), MicroBatch.NOT_LEARNT);
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
+            Network.Arranged arranged = network.arrange(batch, scope);
+            DeviceTensor h = network.hidden(arranged.batch(), arranged.places(), weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(
-                    weights, h, network.targets(batch, scope), CausalLmLoss.plain(MicroBatch.NOT_LEARNT), cancellation);
-            return network.head.seen(pass, batch, entropies);
+                    weights,
+                    h,
+                    network.targets(arranged.batch(), scope),
+                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    cancellation);
+            return arranged.learnt() == null
+                    ? network.head.seen(pass, batch, entropies)
+                    : network.head.seenOfLearnt(pass, arranged.learnt(), entropies);
         }
     }
 

@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -36,7 +37,7 @@ public final class TrainingKernels {
      *
      * @param objective null for plain text
      */
-    public static List<String> of(ModelSpec model, ObjectiveSpec objective) {
+    public static List<String> of(ModelSpec model, ObjectiveSpec objective, Arithmetic arithmetic) {
         List<String> kernels = new ArrayList<>(ALWAYS);
         kernels.addAll(
                 DecoderLayer.dense(model)
@@ -60,6 +61,9 @@ public final class TrainingKernels {
         }
         if (objective != null && objective.kind() == RunKind.SFT && Head.skipsUnlearnt(model)) {
             kernels.addAll(List.of("take_rows", "take_rows_backward"));
+        }
+        if (arithmetic != Arithmetic.V1) {
+            kernels.addAll(List.of("apart_forward", "apart_backward", "take_rows", "take_rows_backward"));
         }
         return kernels;
     }

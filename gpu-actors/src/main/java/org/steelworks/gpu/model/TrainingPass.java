@@ -43,7 +43,7 @@ final class TrainingPass implements AutoCloseable {
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
         long targets = batch.checkedTargets(network.spec.vocabSize(), loss.ignoreIndex());
-        return run(batch, listener, (h, wanted) -> {
+        return run(batch, network.places(batch, scope), listener, (h, wanted) -> {
             Head.Pass pass = new Head.Pass(weights, h, wanted, loss, cancellation);
             double rowFactor = loss.rowFactor(targets, target.factor());
             boolean skips =
@@ -58,11 +58,13 @@ final class TrainingPass implements AutoCloseable {
 
     /** The same for a loss of any function of what the model thinks of the targets. */
     MicroBatchLoss run(MicroBatch batch, TokenObjective objective, SectionListener listener) {
-        batch.checkedTargets(network.spec.vocabSize(), MicroBatch.NOT_LEARNT);
-        return run(batch, listener, (h, wanted) -> {
+        Network.Arranged arranged = network.arrange(batch, scope);
+        return run(arranged.batch(), arranged.places(), listener, (h, wanted) -> {
             Head.Pass pass = new Head.Pass(weights, h, wanted, CausalLmLoss.plain(MicroBatch.NOT_LEARNT), cancellation);
-            Head.Weighed result =
-                    network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.adding());
+            Head.Weighed result = arranged.learnt() == null
+                    ? network.head.weighted(pass, batch, objective, target.factor(), target.sums(), target.adding())
+                    : network.head.weightedOfLearnt(
+                            pass, arranged.learnt(), objective, target.factor(), target.sums(), target.adding());
             TokenObjective.Weighed weighed = result.loss();
             return new Ended(
                     new MicroBatchLoss(weighed.loss(), weighed.loss(), weighed.counted(), weighed.figures()),
@@ -70,8 +72,7 @@ final class TrainingPass implements AutoCloseable {
         });
     }
 
-    private MicroBatchLoss run(MicroBatch batch, SectionListener listener, Top top) {
-        DecoderLayer.Places places = network.places(batch, scope);
+    private MicroBatchLoss run(MicroBatch batch, DecoderLayer.Places places, SectionListener listener, Top top) {
         DeviceTensor ids = network.ids(batch, scope);
         DeviceTensor h = forward(ids, places, listener);
         begin(network.spec.layers() + 1, listener);

@@ -6,8 +6,13 @@ import org.steelworks.core.spec.ObjectiveSpec;
  * DPO with the sigmoid loss. Rows are by turns the chosen and the rejected answer of a pair; the loss is a sum over pairs.
  *
  * @param reference log-probabilities that the reference gives each row: sums over its learnt tokens
+ * @param rounded whether the policy's sums are rounded to fp32, as stored sums of the reference are
  */
-public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) implements TokenObjective {
+public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference, boolean rounded) implements TokenObjective {
+
+    public DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) {
+        this(settings, reference, false);
+    }
     /** Of {@link Weighed#figures}; each a sum over pairs. */
     public enum Figure {
         PAIRS,
@@ -48,7 +53,8 @@ public record DpoLoss(ObjectiveSpec.Dpo settings, double[] reference) implements
 
     /** The logarithm of how much likelier the answer is than the reference has it. */
     private double ratio(Seen seen, int row) {
-        return (seen.sum(row) - reference[row]) / divisor(seen, row);
+        double sum = rounded ? (float) seen.sum(row) : seen.sum(row);
+        return (sum - reference[row]) / divisor(seen, row);
     }
 
     private double divisor(Seen seen, int row) {

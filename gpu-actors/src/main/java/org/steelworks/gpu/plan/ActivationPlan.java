@@ -37,8 +37,8 @@ final class ActivationPlan {
         this.spec = spec;
         this.train = train;
         this.shape = shape;
-        this.tokens = (long) shape.rows() * shape.length();
-        this.chunkRows = (int) Math.min(chunkRows, tokens);
+        this.tokens = shape.tokens();
+        this.chunkRows = (int) Math.min(chunkRows, shape.logits());
         this.widened = mixed && widened;
         this.product = mixed ? BF16 : FP32;
         this.d = spec.hiddenSize();

@@ -28,7 +28,7 @@ public record DevicePlan(long weights, long gradients, long activations) {
             int length,
             ObjectiveSpec objective,
             int headChunkRows) {
-        PassShape shape = PassShape.of(train, objective, length);
+        PassShape shape = PassShape.of(table.spec(), train, objective, length);
         long weights = PassShape.computeWeights(table, train) + shape.reference(table, train);
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         long gradients = table.elements() * FP32 * (1 + MemoryPlan.partialSums(leaves));

@@ -71,7 +71,7 @@ public record MemoryPlan(
         }
         long elements = table.elements();
         long held = (elements * replicas + workers - 1) / workers;
-        PassShape shape = PassShape.of(train, objective, length);
+        PassShape shape = PassShape.of(table.spec(), train, objective, length);
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 a bucket's master weights are its compute weights: those that are not held are apart.

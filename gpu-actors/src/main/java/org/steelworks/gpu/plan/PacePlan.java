@@ -72,6 +72,16 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     public record Validation(int batches, int length) {}
 
     /**
+     * The fractions of a micro-batch's positions that are computed. Shared prompts make them less than 1.
+     *
+     * @param layers in the layers
+     * @param head in the head
+     */
+    public record Computed(double layers, double head) {
+        public static final Computed ALL = new Computed(1, 1);
+    }
+
+    /**
      * @param workers that share the leaves
      * @param replicas holders of each bucket
      * @param share of a core that each of a worker's threads has, at most 1
@@ -80,6 +90,7 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
             ModelSpec model,
             TrainSpec train,
             int length,
+            Computed computed,
             Shape shape,
             Times times,
             int workers,
@@ -99,8 +110,9 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         double base = Math.max(0, leaf - layer - row * shape.smallVocab());
 
         double tokens = (double) train.microBatch() * length / (shape.sequences() * (double) shape.length());
-        double products = tokens * flops(model, length) / flops(model, shape.length());
-        double forward = tokens * (base + row * model.vocabSize()) + products * layer * model.layers();
+        double products = tokens * computed.layers() * flops(model, length) / flops(model, shape.length());
+        double forward = tokens * (computed.layers() * base + computed.head() * row * model.vocabSize())
+                + products * layer * model.layers();
         double again = products * layer * Math.min(train.recomputeLayers(), model.layers()) * FORWARD;
         double microBatch = forward + again;
         long leaves = (train.leaves() + (long) workers - 1) / workers;

@@ -12,11 +12,13 @@ import org.steelworks.core.spec.TrainSpec;
  *
  * @param rows computed at once
  * @param length positions of each
+ * @param tokens that the layers compute; fewer than the rows have where these share a prompt
+ * @param logits tokens that the head computes
  * @param entropies whether the loss knows them, which takes a second chunk as large as the logits
  * @param compares whether each worker has the weights that the run began with, too
- * @param written longest answer that the model writes, 0 where it writes none
+ * @param generated answers that are generated in one batch, 0 where the model generates none
  */
-record PassShape(int rows, int length, boolean entropies, boolean compares, int written) {
+record PassShape(int rows, int length, long tokens, long logits, boolean entropies, boolean compares, long generated) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -24,17 +26,21 @@ record PassShape(int rows, int length, boolean entropies, boolean compares, int 
      * @param objective null for plain text
      * @param length positions of a sequence
      */
-    static PassShape of(TrainSpec train, ObjectiveSpec objective, int length) {
-        if (objective == null) {
-            return new PassShape(train.microBatch(), length, false, false, 0);
+    static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
+        boolean compares = objective != null && objective.needsStart();
+        if (objective != null && objective.grpo() != null) {
+            ObjectiveSpec.Grpo grpo = objective.grpo();
+            int rows = grpo.completions();
+            long answers = (long) rows * grpo.newTokens();
+            long tokens = model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answers;
+            long generated = (long) rows * RolloutRule.groups(model, grpo, train.microBatch());
+            return new PassShape(rows, length, tokens, answers, grpo.entropy() != 0, compares, generated);
         }
-        ObjectiveSpec.Grpo grpo = objective.grpo();
-        if (grpo != null) {
-            return new PassShape(
-                    grpo.completions(), length, grpo.entropy() != 0, objective.needsStart(), grpo.newTokens());
-        }
-        int each = objective.dpo() == null ? 1 : 2;
-        return new PassShape(each * train.microBatch(), length, false, objective.needsStart(), 0);
+        // with stored reference values a pass has one pair, whose prompt may be short
+        int rows = objective == null || objective.dpo() == null
+                ? train.microBatch()
+                : compares ? 2 * train.microBatch() : 2;
+        return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, compares, 0);
     }
 
     /** Bytes of the weights that the run began with, as a pass reads them. */
@@ -52,12 +58,8 @@ record PassShape(int rows, int length, boolean entropies, boolean compares, int 
         return bytes;
     }
 
-    /** Bytes of the keys and values of a prompt's answers while they are written, and of their logits. */
+    /** Bytes of the KV caches and logits of the answers that are generated together. */
     long answers(ModelSpec model) {
-        long position = 2L
-                * model.layers()
-                * model.attention().kvHeads()
-                * model.attention().headSize();
-        return written == 0 ? 0 : rows * (position * length + model.vocabSize()) * FP32;
+        return generated * RolloutRule.answerBytes(model, length);
     }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -28,7 +29,9 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
         /** Prompts and single tokens with a KV cache. */
         GENERATION,
         /** The log-probabilities that evaluations and the server report. */
-        SCORING
+        SCORING,
+        /** DPO and GRPO with shared prompts. A case with this pass has the second arithmetic in all of its passes. */
+        GROUPS
     }
 
     /** Tokens of a row. Flash attention adds four blocks of 128 keys, the last one incomplete, so their order matters. */
@@ -57,6 +60,19 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
                     default -> EnumSet.of(Pass.EXAMPLES);
                 };
         return new SelfTestCase(model.family(), ParameterTable.of(shrunk(model)), precision, passes);
+    }
+
+    /** A case of {@link #ofRun} for the run's arithmetic. */
+    public SelfTestCase with(Arithmetic arithmetic) {
+        Set<Pass> all = EnumSet.copyOf(passes);
+        if (arithmetic != Arithmetic.V1) {
+            all.add(Pass.GROUPS);
+        }
+        return new SelfTestCase(name, table, precision, all);
+    }
+
+    Arithmetic arithmetic() {
+        return passes.contains(Pass.GROUPS) ? Arithmetic.V2 : Arithmetic.V1;
     }
 
     private static ModelSpec shrunk(ModelSpec model) {

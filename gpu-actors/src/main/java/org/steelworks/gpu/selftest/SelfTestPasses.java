@@ -53,7 +53,7 @@ final class SelfTestPasses {
 
     /** Gradients, losses and logits by name. */
     static Map<String, float[]> compute(KernelLibrary library, SelfTestCase test) {
-        try (SteelDecoder decoder = new SteelDecoder(library, test.table(), test.precision());
+        try (SteelDecoder decoder = new SteelDecoder(library, test.table(), test.precision(), test.arithmetic());
                 DeviceVectors weights = decoder.bind(weights(test.table()))) {
             SelfTestPasses passes = new SelfTestPasses(decoder, weights);
             test.passes().stream().sorted().forEach(passes::run);
@@ -79,7 +79,8 @@ final class SelfTestPasses {
         switch (next) {
             case TEXT -> text();
             case EXAMPLES -> examples();
-            case WEIGHTED -> weighted();
+            case WEIGHTED -> weighted(packedRows());
+            case GROUPS -> weighted(groups());
             case GENERATION -> generation();
             case SCORING -> scoring();
         }
@@ -116,7 +117,7 @@ final class SelfTestPasses {
         keep("loss", (float) value);
     }
 
-    private void weighted() {
+    private void weighted(MicroBatch rows) {
         TokenObjective objective = new TokenObjective() {
             @Override
             public Weighed weigh(Seen seen) {
@@ -136,7 +137,7 @@ final class SelfTestPasses {
         };
         try (DeviceVectors sums = decoder.gradientAlone()) {
             GradientTarget target = new GradientTarget(sums, false, 1);
-            decoder.forwardBackward(packedRows(), weights, objective, target, 0, SectionListener.NONE, () -> false);
+            decoder.forwardBackward(rows, weights, objective, target, 0, SectionListener.NONE, () -> false);
             keep(sums);
         }
     }
@@ -200,6 +201,25 @@ final class SelfTestPasses {
                             : i % 5 == 0 ? MarkedToken.read(rows[i]) : MarkedToken.learnt(rows[i]);
         }
         return MicroBatch.ofRows(rows, ROWS);
+    }
+
+    /** Two pairs. One has a prompt of several blocks of keys, and the other has a long answer and one of a single token. */
+    private MicroBatch groups() {
+        int[] prompts = {LENGTH - PROMPT, 7};
+        int[] answers = {PROMPT, 9, 1, 4 * PROMPT};
+        int[] rows = new int[answers.length * LENGTH];
+        Arrays.fill(rows, MarkedToken.padding(0));
+        for (int pair = 0; pair < prompts.length; pair++) {
+            int[] prompt = tokens(prompts[pair]);
+            for (int row = 2 * pair; row < 2 * pair + 2; row++) {
+                int[] answer = Arrays.stream(tokens(answers[row]))
+                        .map(MarkedToken::learnt)
+                        .toArray();
+                System.arraycopy(prompt, 0, rows, row * LENGTH, prompt.length);
+                System.arraycopy(answer, 0, rows, row * LENGTH + prompt.length, answer.length);
+            }
+        }
+        return MicroBatch.ofRows(rows, answers.length).inGroups(2);
     }
 
     private void keep(DeviceVectors gradient) {

@@ -1,9 +1,12 @@
 package org.steelworks.gpu.train;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.steelworks.core.example.PairSample;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -28,36 +31,67 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        MicroBatch rows = rows(samples);
-        return decoder.forwardBackward(
-                rows,
-                weights,
-                objective(samples, rows, cancelled),
-                target,
-                setup.train().recomputeLayers(),
-                listener,
-                cancelled);
+        List<int[]> passes = passes(samples);
+        MicroBatchLoss all = null;
+        for (int i = 0; i < passes.size(); i++) {
+            MicroBatch rows = rows(passes.get(i));
+            MicroBatchLoss one = decoder.forwardBackward(
+                    rows,
+                    weights,
+                    objective(passes.get(i), rows, cancelled),
+                    new GradientTarget(target.sums(), target.adding() || i > 0, target.factor()),
+                    setup.train().recomputeLayers(),
+                    i == passes.size() - 1 ? listener : new PartialPass(listener),
+                    cancelled);
+            all = all == null ? one : all.plus(one);
+        }
+        return all;
     }
 
     /** Mean over one micro-batch, without gradients. */
     double loss(int[] samples, DeviceVectors weights, BooleanSupplier cancelled) {
-        MicroBatch rows = rows(samples);
-        TokenObjective.Weighed weighed =
-                objective(samples, rows, cancelled).weigh(decoder.seen(rows, weights, cancelled));
-        return weighed.loss() / weighed.counted();
+        double sum = 0;
+        for (int[] pass : passes(samples)) {
+            MicroBatch rows = rows(pass);
+            sum += objective(pass, rows, cancelled)
+                    .weigh(decoder.seen(rows, weights, cancelled))
+                    .loss();
+        }
+        return sum / setup.train().microBatch();
+    }
+
+    /**
+     * Whether the policy repeats the computation of the stored reference values. Those come from one pass for each pair, because
+     * the bits of a product depend on its number of rows.
+     */
+    private boolean matchesStoredReference() {
+        return start == null && setup.arithmetic() != Arithmetic.V1;
+    }
+
+    /** The samples of each pass. */
+    private List<int[]> passes(int[] samples) {
+        int count = matchesStoredReference() ? setup.train().microBatch() : 1;
+        int length = samples.length / count;
+        return IntStream.range(0, count)
+                .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
+                .toList();
+    }
+
+    private int pairsPerPass() {
+        return matchesStoredReference() ? 1 : setup.train().microBatch();
     }
 
     private MicroBatch rows(int[] samples) {
-        int pairs = setup.train().microBatch();
-        return MicroBatch.ofRows(PairSample.rows(samples, pairs), 2 * pairs);
+        return MicroBatch.ofRows(PairSample.rows(samples, pairsPerPass()), 2 * pairsPerPass())
+                .inGroups(2);
     }
 
     private DpoLoss objective(int[] samples, MicroBatch rows, BooleanSupplier cancelled) {
-        double[] reference = PairSample.reference(samples, setup.train().microBatch());
+        double[] reference = PairSample.reference(samples, pairsPerPass());
         if (start != null) {
             TokenObjective.Seen seen = decoder.seen(rows, start.get(), cancelled);
             Arrays.setAll(reference, seen::sum);
         }
-        return new DpoLoss(setup.objective().dpo(), reference);
+        return new DpoLoss(setup.objective().dpo(), reference, matchesStoredReference());
     }
 }

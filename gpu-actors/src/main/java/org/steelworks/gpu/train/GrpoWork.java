@@ -3,23 +3,20 @@ package org.steelworks.gpu.train;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.RewardFunction.Judged;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.gpu.generate.BatchGenerator;
-import org.steelworks.gpu.generate.Completion;
-import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -47,37 +44,6 @@ record GrpoWork(
         AnswerListener listener)
         implements LeafWork {
 
-    /** An answer while it is written. */
-    private static final class Written implements WritingListener {
-        private final List<Integer> ids = new ArrayList<>();
-        private boolean ended;
-        private RuntimeException failure;
-
-        @Override
-        public boolean onToken(Completion.Token token) {
-            ids.add(token.id());
-            return true;
-        }
-
-        @Override
-        public void onEnd(Completion.End how) {
-            ended = how == Completion.End.STOP_TOKEN;
-        }
-
-        @Override
-        public void onFailure(RuntimeException cause) {
-            failure = cause;
-        }
-
-        int[] tokens() {
-            return ids.stream().mapToInt(Integer::intValue).toArray();
-        }
-
-        RewardFunction.Answer answer() {
-            return new RewardFunction.Answer(tokens(), ended);
-        }
-    }
-
     @Override
     public MicroBatchLoss run(
             long firstSample,
@@ -87,18 +53,22 @@ record GrpoWork(
             SectionListener sections,
             BooleanSupplier givenUp) {
         BooleanSupplier cancelled = watched(givenUp);
-        int prompts = setup.train().microBatch();
-        int length = samples.length / prompts;
+        for (int section = 0; section < setup.model().layers() + 2; section++) {
+            sections.beforeForward(section);
+            weights.load(section);
+        }
+        List<int[]> prompts = split(samples);
+        List<List<Answer>> answers = generate(prompts, i -> draws(firstSample + i), weights, cancelled);
         MicroBatchLoss all = null;
-        for (int i = 0; i < prompts; i++) {
-            int[] sample = Arrays.copyOfRange(samples, i * length, (i + 1) * length);
-            boolean last = i == prompts - 1;
+        for (int i = 0; i < prompts.size(); i++) {
+            boolean last = i == prompts.size() - 1;
             MicroBatchLoss one = prompt(
                     firstSample + i,
-                    sample,
+                    prompts.get(i),
+                    answers.get(i),
                     weights,
                     new GradientTarget(target.sums(), target.adding() || i > 0, target.factor()),
-                    last ? sections : new Silent(sections),
+                    last ? sections : new PartialPass(sections),
                     cancelled);
             all = all == null ? one : all.plus(one);
         }
@@ -121,52 +91,50 @@ record GrpoWork(
      */
     double reward(int[] samples, DeviceVectors weights, BooleanSupplier givenUp) {
         BooleanSupplier cancelled = watched(givenUp);
-        int prompts = setup.train().microBatch();
-        int length = samples.length / prompts;
+        List<int[]> prompts = split(samples);
+        List<List<Answer>> answers = generate(prompts, i -> List.of(Sampling.GREEDY), weights, cancelled);
         double sum = 0;
-        for (int i = 0; i < prompts; i++) {
-            int[] sample = Arrays.copyOfRange(samples, i * length, (i + 1) * length);
-            int[] prompt = PromptSample.prompt(sample);
-            List<Written> written = write(prompt, List.of(Sampling.GREEDY), weights, cancelled);
-            sum += judge(prompt, PromptSample.row(sample), written, cancelled)
+        for (int i = 0; i < prompts.size(); i++) {
+            int[] sample = prompts.get(i);
+            sum += judge(PromptSample.prompt(sample), PromptSample.row(sample), answers.get(i), cancelled)
                     .get(0)
                     .reward();
         }
-        return sum / prompts;
+        return sum / prompts.size();
     }
 
-    private List<Judged> judge(int[] prompt, String row, List<Written> written, BooleanSupplier cancelled) {
-        return judge.judge(prompt, row, written.stream().map(Written::answer).toList(), () -> {
+    private List<int[]> split(int[] samples) {
+        int length = samples.length / setup.train().microBatch();
+        return IntStream.range(0, setup.train().microBatch())
+                .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
+                .toList();
+    }
+
+    private List<List<Answer>> generate(
+            List<int[]> samples, IntFunction<List<Sampling>> draws, DeviceVectors weights, BooleanSupplier cancelled) {
+        List<Rollouts.Group> groups = IntStream.range(0, samples.size())
+                .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), draws.apply(i)))
+                .toList();
+        return new Rollouts(decoder, setup, judge.ends()).generate(groups, weights, cancelled);
+    }
+
+    private List<Judged> judge(int[] prompt, String row, List<Answer> written, BooleanSupplier cancelled) {
+        return judge.judge(prompt, row, written, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
             }
         });
     }
 
-    /** Passes on what must be waited for, and tells of no gradient: it is not whole yet. */
-    private record Silent(SectionListener listener) implements SectionListener {
-        @Override
-        public void onGradient(int section) {}
-
-        @Override
-        public void beforeForward(int section) {
-            listener.beforeForward(section);
-        }
-    }
-
     private MicroBatchLoss prompt(
             long number,
             int[] sample,
+            List<Answer> written,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener sections,
             BooleanSupplier cancelled) {
-        for (int section = 0; section < setup.model().layers() + 2; section++) {
-            sections.beforeForward(section);
-            weights.load(section);
-        }
         int[] prompt = PromptSample.prompt(sample);
-        List<Written> written = write(prompt, draws(number), weights, cancelled);
         List<Judged> judged = judge(prompt, PromptSample.row(sample), written, cancelled);
         double[] rewards = judged.stream().mapToDouble(Judged::reward).toArray();
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
@@ -185,7 +153,7 @@ record GrpoWork(
                 cancelled);
         count(loss.figures(), rewards, judged);
         double[] digest =
-                AnswerDigest.words(number, written.stream().map(Written::tokens).toList(), rewards);
+                AnswerDigest.words(number, written.stream().map(Answer::ids).toList(), rewards);
         System.arraycopy(digest, 0, loss.figures(), Figure.DIGEST.ordinal(), digest.length);
         listener.answered(
                 answered(number, judge.prompt(prompt, PromptSample.row(sample)), written, judged, advantages));
@@ -193,12 +161,12 @@ record GrpoWork(
     }
 
     private AnsweredPrompt answered(
-            long number, String prompt, List<Written> written, List<Judged> judged, double[] advantages) {
+            long number, String prompt, List<Answer> written, List<Judged> judged, double[] advantages) {
         List<AnsweredPrompt.Scored> answers = new ArrayList<>();
         for (int i = 0; i < judged.size(); i++) {
             Judged one = judged.get(i);
             answers.add(new AnsweredPrompt.Scored(
-                    one.text(), written.get(i).ids.size(), one.verdict(), one.reward(), advantages[i]));
+                    one.text(), written.get(i).ids().length, one.verdict(), one.reward(), advantages[i]));
         }
         return new AnsweredPrompt(number / setup.train().globalBatch() + 1, number, prompt, answers);
     }
@@ -213,30 +181,6 @@ record GrpoWork(
         return draws;
     }
 
-    private List<Written> write(int[] prompt, List<Sampling> draws, DeviceVectors weights, BooleanSupplier cancelled) {
-        int most = setup.objective().grpo().newTokens();
-        Set<Integer> ends = judge.ends();
-        List<Written> written = new ArrayList<>();
-        try (BatchGenerator generator = new BatchGenerator(decoder, weights, draws.size(), 0)) {
-            for (Sampling sampling : draws) {
-                Written one = new Written();
-                written.add(one);
-                generator.begin(prompt, new Generator.Request(most, sampling, ends), one, cancelled);
-            }
-            while (generator.open() > 0) {
-                generator.advance();
-            }
-        }
-        written.stream()
-                .map(one -> Optional.ofNullable(one.failure))
-                .flatMap(Optional::stream)
-                .findFirst()
-                .ifPresent(failure -> {
-                    throw failure;
-                });
-        return written;
-    }
-
     /** Of the draws of one answer: another one for each answer of each sample. */
     private long seed(long number, int answer) {
         long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + number;
@@ -244,8 +188,8 @@ record GrpoWork(
         return (mixed ^ mixed >>> 29) * 0x94d049bb133111ebL;
     }
 
-    private static MicroBatch rows(int[] prompt, List<Written> written) {
-        int longest = written.stream().mapToInt(one -> one.ids.size()).max().orElse(0);
+    private static MicroBatch rows(int[] prompt, List<Answer> written) {
+        int longest = written.stream().mapToInt(one -> one.ids().length).max().orElse(0);
         int width = prompt.length + longest + 1;
         int[] rows = new int[written.size() * width];
         Arrays.fill(rows, MarkedToken.padding(0));
@@ -253,11 +197,11 @@ record GrpoWork(
             int at = row * width;
             System.arraycopy(prompt, 0, rows, at, prompt.length);
             at += prompt.length;
-            for (int id : written.get(row).tokens()) {
+            for (int id : written.get(row).ids()) {
                 rows[at++] = MarkedToken.learnt(id);
             }
         }
-        return MicroBatch.ofRows(rows, written.size());
+        return MicroBatch.ofRows(rows, written.size()).inGroups(written.size());
     }
 
     private static void count(double[] figures, double[] rewards, List<Judged> judged) {

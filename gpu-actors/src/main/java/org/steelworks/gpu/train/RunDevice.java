@@ -142,7 +142,7 @@ public final class RunDevice implements AutoCloseable {
         this.roots = new RootMemory(buckets, pages.locking(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL);
-        this.decoder = new SteelDecoder(compute, table, train.precision());
+        this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.mirror(memory.computeWeights());
         this.judge = judge;
         this.leaves = new LeafComputation(decoder, weights, roots, setup, work(setup, gradients));
@@ -159,16 +159,30 @@ public final class RunDevice implements AutoCloseable {
         this.validationLoss = CausalLmLoss.validation(train, rows ? MicroBatch.NOT_LEARNT : MicroBatch.NONE);
     }
 
+    /** The fingerprint that {@link #open} would give, without the run's memory. */
+    public static Fingerprint fingerprint(KernelLibrary host, RunSetup setup) {
+        Placement placement = Placement.of(setup.train().device());
+        if (placement == host.memory().placement()) {
+            return fingerprint(host, host, setup);
+        }
+        try (KernelLibrary compute = KernelLibrary.open(placement)) {
+            return fingerprint(host, compute, setup);
+        }
+    }
+
     /**
      * The fingerprint of a run on these kernels. A GPU has to pass the self-test, whose digest tells apart GPUs that compute
      * differently for an unknown reason.
      */
-    public static Fingerprint fingerprint(KernelLibrary host, KernelLibrary compute, RunSetup setup) {
-        Map<String, String> items =
-                FingerprintItems.of(compute, setup.model(), setup.train(), setup.objective(), setup.sequenceLength());
+    private static Fingerprint fingerprint(KernelLibrary host, KernelLibrary compute, RunSetup setup) {
+        Map<String, String> items = FingerprintItems.of(
+                compute, setup.model(), setup.train(), setup.objective(), setup.sequenceLength(), setup.arithmetic());
         if (compute.memory().placement() == Placement.CUDA) {
             SelfTestCase test = SelfTestCase.ofRun(setup.model(), setup.train().precision(), setup.objective());
-            items.put("cuda.self_test", SelfTest.require(host, compute, test).hex());
+            items.put(
+                    "cuda.self_test",
+                    SelfTest.require(host, compute, test.with(setup.arithmetic()))
+                            .hex());
         }
         return new Fingerprint(items);
     }

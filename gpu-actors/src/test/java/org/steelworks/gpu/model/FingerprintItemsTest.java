@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -32,15 +33,16 @@ class FingerprintItemsTest {
     @Test
     void theShapeOfAMicroBatchIsAnItem() {
         OnDevice.run(library -> {
-            Map<String, String> items = FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(2), null, 48);
+            Map<String, String> items =
+                    FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(2), null, 48, Arithmetic.V1);
             assertThat(items)
                     .containsEntry("micro_batch", "2x48")
                     .containsEntry("precision", "fp32")
                     .containsEntry("head.chunk_rows", "1024")
                     .containsKeys("libtorch", "cpu.capability", "threads", "kernels", "env.MKL_CBWR");
-            assertThat(FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(2), null, 48))
+            assertThat(FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(2), null, 48, Arithmetic.V1))
                     .isEqualTo(items);
-            assertThat(FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(4), null, 48))
+            assertThat(FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(4), null, 48, Arithmetic.V1))
                     .isNotEqualTo(items);
         });
     }

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
@@ -139,7 +140,8 @@ class PackedRowsTest {
     }
 
     private static boolean inParts(KernelLibrary library, String variant, MicroBatch batch) {
-        try (Network network = new Network(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
+        try (Network network =
+                        new Network(library, TinyModels.table(variant), TrainSpec.Precision.FP32, Arithmetic.NEWEST);
                 TensorScope scope = new TensorScope()) {
             return network.places(batch, scope).parts() != null;
         }

@@ -92,8 +92,9 @@ class ObjectiveGoldenTest {
         }
     }
 
-    @Test
-    void shouldGiveLossAndGradientsOfPairs() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldGiveLossAndGradientsOfPairs(boolean sharedPrompts) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/dpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/dpo.json");
         float[] policy = GoldenFiles.floats(golden.get("policy_logps"));
@@ -102,7 +103,8 @@ class ObjectiveGoldenTest {
         int[] order = {0, 3, 1, 4, 2, 5};
         double[] before =
                 Arrays.stream(order).mapToDouble(row -> reference[row]).toArray();
-        MicroBatch batch = rows(golden.get("input_ids"), golden.get("labels"), order);
+        MicroBatch apart = rows(golden.get("input_ids"), golden.get("labels"), order);
+        MicroBatch batch = sharedPrompts ? apart.inGroups(2) : apart;
 
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
@@ -178,8 +180,9 @@ class ObjectiveGoldenTest {
         }
     }
 
-    @Test
-    void shouldGiveLossAndGradientsOfAnswersWithTheirEntropy() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldGiveLossAndGradientsOfAnswersWithTheirEntropy(boolean sharedPrompt) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path("model");
         int prompt = expected.path("prompt_len").asInt();
@@ -217,7 +220,7 @@ class ObjectiveGoldenTest {
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32)) {
                 MicroBatchLoss loss = learn(
                         decoder,
-                        MicroBatch.of(ids, targets, 4),
+                        sharedPrompt ? MicroBatch.of(ids, targets, 4).inGroups(4) : MicroBatch.of(ids, targets, 4),
                         new GrpoLoss(settings, advantages, before, reference),
                         gradient,
                         tokens);

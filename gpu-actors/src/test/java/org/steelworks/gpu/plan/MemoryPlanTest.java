@@ -11,6 +11,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.TinyModels;
 
 class MemoryPlanTest {
@@ -145,20 +146,43 @@ class MemoryPlanTest {
         MemoryPlan plain = tuned(null);
         assertThat(tuned(pairs(true)).reference()).isZero();
         assertThat(tuned(pairs(false)).reference()).isEqualTo(4 * ELEMENTS);
-        // micro-batches of 2: as many rows as answers to one prompt
-        assertThat(tuned(pairs(true)).activations())
-                .isGreaterThan(plain.activations())
-                .isEqualTo(tuned(answers(4, 16)).activations());
+        // micro-batches of 2 rows, and with stored reference values passes of one pair
+        assertThat(tuned(pairs(true)).activations()).isEqualTo(plain.activations());
+        assertThat(tuned(pairs(false)).activations()).isEqualTo(2 * plain.activations());
+    }
+
+    @Test
+    void aGroupHasItsPromptOnce() {
+        PassShape shape = PassShape.of(table.spec(), train(TrainSpec.Precision.FP32, 0), answers(4, 16), 48);
+
+        assertThat(shape.tokens()).isEqualTo(32 + 4 * 16);
+        assertThat(shape.logits()).isEqualTo(4 * 16);
+        assertThat(PassShape.of(
+                                GoldenFiles.spec("softmoe_v3_senet"),
+                                train(TrainSpec.Precision.FP32, 0),
+                                answers(4, 16),
+                                48)
+                        .tokens())
+                .isEqualTo(4 * 48);
+    }
+
+    /** An answer takes 75,776 bytes, so 1 GiB has room for 14,169. */
+    @ParameterizedTest
+    @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
+    void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int together) {
+        assertThat(RolloutRule.groups(table.spec(), answers(completions, 16).grpo(), prompts))
+                .isEqualTo(together);
     }
 
     /** Keys and values of 3 layers of 64 numbers each, and 512 logits, for each of many answers. */
     @Test
     void answersThatAreWrittenMayTakeMoreThanLearningFromThem() {
         TrainSpec frugal = train(TrainSpec.Precision.FP32, 3);
-        PassShape shape = PassShape.of(frugal, answers(1000, 16), 48);
+        PassShape shape = PassShape.of(table.spec(), frugal, answers(1000, 16), 48);
 
-        assertThat(shape.answers(table.spec())).isEqualTo(1000L * (48 * 2 * 3 * 64 + 512) * 4);
-        assertThat(PassShape.of(frugal, pairs(true), 48).answers(table.spec())).isZero();
+        assertThat(shape.answers(table.spec())).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
+        assertThat(PassShape.of(table.spec(), frugal, pairs(true), 48).answers(table.spec()))
+                .isZero();
     }
 
     @Test

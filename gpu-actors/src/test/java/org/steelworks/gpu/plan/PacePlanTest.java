@@ -50,12 +50,18 @@ class PacePlanTest {
     }
 
     private PacePlan plan(TrainSpec train, int workers, int replicas, double share, boolean validates) {
+        return plan(train, PacePlan.Computed.ALL, workers, replicas, share, validates);
+    }
+
+    private PacePlan plan(
+            TrainSpec train, PacePlan.Computed computed, int workers, int replicas, double share, boolean validates) {
         Shape shape = new Shape(4, LENGTH, 50, 200);
         Times times = new Times(measured(1, 50, 1), measured(2, 50, 1), measured(1, 200, 1), measured(1, 50, 2));
         return PacePlan.of(
                 model,
                 train,
                 LENGTH,
+                computed,
                 shape,
                 times,
                 workers,
@@ -85,6 +91,15 @@ class PacePlanTest {
 
         // two leaves of three; it sums and updates half of the buckets; half a core for each thread
         assertThat(plan.stepSeconds()).isCloseTo(2 * (4 * microBatch + update(7, 300) / 2), withinPercentage(1e-6));
+    }
+
+    @Test
+    void sharedPromptsShortenTheLayersAndTheHead() {
+        double microBatch = (BASE + 7 * LAYER) / 2 + 300 * ROW / 4;
+
+        PacePlan plan = plan(train(24, 0), new PacePlan.Computed(0.5, 0.25), 1, 1, 1, false);
+
+        assertThat(plan.stepSeconds()).isCloseTo(6 * microBatch + update(7, 300), withinPercentage(1e-6));
     }
 
     @Test

@@ -63,7 +63,7 @@ class GpuBranchesTest {
                         test.name(),
                         test.table(),
                         test.precision(),
-                        EnumSet.of(SelfTestCase.Pass.TEXT, SelfTestCase.Pass.EXAMPLES)))
+                        EnumSet.of(SelfTestCase.Pass.TEXT, SelfTestCase.Pass.EXAMPLES, SelfTestCase.Pass.GROUPS)))
                 .toList();
         assertThat(cases).hasSize(2);
         OnDevice.run(cpu -> {

@@ -7,6 +7,8 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.id.RunId;
@@ -20,8 +22,12 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.objective.DpoLoss;
+import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** Three pairs of PyTorch's, whose reference is kept beside them or asked in each step. */
@@ -102,6 +108,35 @@ class DpoWorkTest {
                                 .sum()
                         / PAIRS;
                 assertThat(learnt).isCloseTo(expected, within(1e-5));
+            }
+        });
+    }
+
+    /** Stored values are computed for each pair alone, and rounded to fp32. */
+    @ParameterizedTest
+    @EnumSource
+    void shouldStartAtExactlyLn2WithStoredReferenceValues(TrainSpec.Precision precision) {
+        OnDevice.run(library -> {
+            try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table("raw_raw"), precision);
+                    DeviceVectors start = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors sums = decoder.gradientAlone()) {
+                int[] samples = IntStream.range(0, PAIRS)
+                        .flatMap(pair -> {
+                            int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
+                            MicroBatch rows = MicroBatch.ofRows(PairSample.rows(sample, 1), 2)
+                                    .inGroups(2);
+                            TokenObjective.Seen seen = decoder.seen(rows, start, () -> false);
+                            PairSample.keep(sample, (float) seen.sum(0), (float) seen.sum(1));
+                            return Arrays.stream(sample);
+                        })
+                        .toArray();
+
+                MicroBatchLoss loss = new DpoWork(decoder, setup(), null)
+                        .run(0, samples, start, new GradientTarget(sums, false, 1), SectionListener.NONE, () -> false);
+
+                assertThat(loss.sum()).isEqualTo(PAIRS * Math.log(2));
+                assertThat(loss.figures()[DpoLoss.Figure.REWARD_CHOSEN.ordinal()])
+                        .isZero();
             }
         });
     }

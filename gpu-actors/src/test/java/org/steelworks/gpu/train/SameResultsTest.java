@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.AttentionSpec;
@@ -26,6 +27,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -80,6 +82,7 @@ class SameResultsTest {
     void shouldFineTuneWithTheBitsOfTheKeptText() {
         checkAgainst(
                 KeptKernels.FINE_TUNING,
+                Arithmetic.V1,
                 VARIANTS.stream()
                         .map(variant -> ParameterTable.of(ApartDeviceTest.setup(variant, TrainSpec.Precision.FP32)
                                 .model()))
@@ -100,18 +103,29 @@ class SameResultsTest {
                 .qkNorm(true)
                 .build();
 
-        checkAgainst(KeptKernels.FAMILIES, List.of(ParameterTable.of(llama), ParameterTable.of(qwen3, 20_000)));
+        checkAgainst(
+                KeptKernels.FAMILIES,
+                Arithmetic.V1,
+                List.of(ParameterTable.of(llama), ParameterTable.of(qwen3, 20_000)));
     }
 
-    private static void checkAgainst(String keptText, List<ParameterTable> tables) {
+    @Test
+    void shouldKeepTheBitsOfSharedPrompts() {
+        checkAgainst(
+                KeptKernels.SHARED_PROMPTS,
+                Arithmetic.V2,
+                List.of(TinyModels.table("raw_raw_gqa2"), TinyModels.table("softmoe_v3_senet")));
+    }
+
+    private static void checkAgainst(String keptText, Arithmetic arithmetic, List<ParameterTable> tables) {
         OnDevice.run(library -> {
             try (KernelLibrary kept =
                     KernelLibrary.open(Placement.HOST, KeptKernels.all().get(keptText))) {
                 for (ParameterTable table : tables) {
                     for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
-                        assertThat(fineTune(library, table, precision))
+                        assertThat(fineTune(library, table, precision, arithmetic))
                                 .as("%s %s", table.spec(), precision)
-                                .isEqualTo(fineTune(kept, table, precision));
+                                .isEqualTo(fineTune(kept, table, precision, arithmetic));
                     }
                 }
             }
@@ -119,7 +133,7 @@ class SameResultsTest {
     }
 
     private static List<ByteBuffer> fineTune(
-            KernelLibrary library, ParameterTable table, TrainSpec.Precision precision) {
+            KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
         int[] tokens = IntStream.range(0, 32)
                 .map(i -> i % 11 == 0 ? MarkedToken.beginning(MarkedToken.read(i)) : MarkedToken.learnt(7 * i))
                 .toArray();
@@ -136,7 +150,7 @@ class SameResultsTest {
         };
         FlatVectors gradient = FlatVectors.zeros(table);
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 2L * table.spec().vocabSize());
-        try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
+        try (SteelDecoder decoder = new SteelDecoder(library, table, precision, arithmetic);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 3));
                 DeviceVectors sums = decoder.mirror(gradient);
                 KvCache one = decoder.cache(8);
@@ -149,6 +163,17 @@ class SameResultsTest {
                     0,
                     SectionListener.NONE,
                     () -> false);
+            int[] pair = IntStream.range(0, 32)
+                    .map(i -> i % 16 < 6 ? MarkedToken.read(i % 16) : MarkedToken.learnt(i))
+                    .toArray();
+            decoder.forwardBackward(
+                    MicroBatch.ofRows(pair, 2).inGroups(2),
+                    weights,
+                    objective,
+                    new GradientTarget(sums, true, 1),
+                    0,
+                    SectionListener.NONE,
+                    () -> false);
             decoder.read(new int[] {5, 9, 2}, weights, one, () -> false).close();
             decoder.copy(one, other, 2);
             decoder.read(new int[] {4, 8}, weights, other, () -> false).close();
@@ -158,7 +183,8 @@ class SameResultsTest {
     }
 
     private static KernelSource named(RunSetup setup) {
-        List<String> kernels = new ArrayList<>(TrainingKernels.of(setup.model(), setup.objective()));
+        List<String> kernels =
+                new ArrayList<>(TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic()));
         kernels.add("cpu_capability");
         KernelSource all = KernelLibrary.kernelSource();
         // a kernel stands behind those that it calls, which are fewer
@@ -171,7 +197,13 @@ class SameResultsTest {
     }
 
     private static String results(KernelLibrary library, RunSetup setup) {
-        return FingerprintItems.of(library, setup.model(), setup.train(), setup.objective(), setup.sequenceLength())
+        return FingerprintItems.of(
+                        library,
+                        setup.model(),
+                        setup.train(),
+                        setup.objective(),
+                        setup.sequenceLength(),
+                        setup.arithmetic())
                 .get("kernels");
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
@@ -69,20 +73,74 @@ class ReleasedTuningSystemTest {
                     "data.template=model");
             assertThat(other.err()).contains("was used for another request");
 
+            // The request changes nothing for SFT on the same CPU. DPO and GRPO would change their arithmetic.
+            boolean newChapter = true;
             for (String job : JOBS) {
                 String run = "cluster/node/jobs/" + job;
                 String digest = digest(run);
                 long stopped = job(node, job).path("step").asLong();
-                CliRun resumed = steel(node, "resume", job, "--new-chapter");
-                assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-                JsonNode end = Awaitility.await(job + " ends")
-                        .atMost(Duration.ofSeconds(200))
-                        .until(() -> job(node, job), view -> List.of("succeeded", "failed")
-                                .contains(view.path("state").asText()));
-                assertThat(end.path("reason").asText()).isEmpty();
+
+                resume(node, job, newChapter);
+
                 assertEnd(run, stopped, digest);
+                assertThat(chapter(run).number() == 1 || newChapter).isTrue();
+                newChapter = chapter(run).number() > 1;
             }
         }
+    }
+
+    /** The archive's runs come from another CPU, so this one starts here, from rows as the earlier releases stored them. */
+    @Test
+    @Tag("long")
+    void shouldChangeTheArithmeticOnlyOnRequestAndVerifyBothChapters() throws Exception {
+        Path run = Files.createDirectories(ROOT.resolve("older"));
+        Path recipe = Files.writeString(
+                ROOT.resolve("work/older.yaml"),
+                """
+                kind: grpo
+                model: {init: plain}
+                data: {train: [{path: grpo.jsonl}], template: model}
+                grpo: {completions: 3, prompt_tokens: 32, new_tokens: 12, entropy: 0.01}
+                train: {steps: 2, global_batch: 2, micro_batch: 2, precision: fp32, schedule: {name: constant, warmup_steps: 0}}
+                checkpoint: {every_steps: 2, keep: 3}
+                """);
+        TuningRun.prepared(RunRecipes.reader().read(recipe, Overrides.none()).spec(), run);
+        Path rows = run.resolve("examples/rows.json");
+        Files.writeString(
+                rows,
+                ((ObjectNode) JSON.readTree(rows.toFile()))
+                        .without("arithmetic")
+                        .toString());
+
+        succeed("train", recipe, "--dir", run, "--workers", 1, "--resume");
+        succeed("continue", run, "--steps", "+2", "--workers", 1);
+        assertThat(chapter("older").number()).isEqualTo(1);
+        succeed("continue", run, "--steps", "+2", "--workers", 1, "--new-chapter");
+
+        assertThat(chapter("older").step()).isEqualTo(4);
+        assertThat(chapter("older").differs()).isEqualTo("arithmetic was 1, now 2");
+        CliRun verified = succeed("ledger", "verify", run);
+        assertThat(verified.out() + verified.err()).doesNotContain("skipped", "fingerprint item");
+    }
+
+    private static CliRun succeed(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run;
+    }
+
+    private static void resume(LocalNode node, String job, boolean newChapter) {
+        CliRun resumed = newChapter ? steel(node, "resume", job, "--new-chapter") : steel(node, "resume", job);
+        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
+        JsonNode end = Awaitility.await(job + " ends")
+                .atMost(Duration.ofSeconds(200))
+                .until(() -> job(node, job), view -> List.of("succeeded", "failed")
+                        .contains(view.path("state").asText()));
+        assertThat(end.path("reason").asText()).isEmpty();
+    }
+
+    private static Chapter chapter(String run) throws IOException {
+        return StepLedgerReader.chapter(new DirectoryStore(ROOT.resolve(run)), "");
     }
 
     /** The short forms are the test above and {@link OnePromptTest#shouldResumeWithTheTemplateOfTheRun}. */
@@ -127,7 +185,7 @@ class ReleasedTuningSystemTest {
         List<String> metrics = Files.readAllLines(ROOT.resolve(run).resolve("metrics.jsonl"));
         assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
                 .isCloseTo(Double.parseDouble(released[3]), OTHER_CPU);
-        Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(ROOT.resolve(run)), "");
+        Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
             assertThat(ReleasedFolders.reached(ROOT.resolve(run)))
                     .isEqualTo(new ReleasedFolders.End(released[1], released[2]));

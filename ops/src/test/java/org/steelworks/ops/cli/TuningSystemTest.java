@@ -163,7 +163,8 @@ class TuningSystemTest {
         JsonNode first = JSON.readTree(
                 Files.readAllLines(folder.resolve("calm/metrics.jsonl")).get(0));
         if (kind.equals("dpo")) {
-            assertThat(first.path("loss").asDouble()).isCloseTo(Math.log(2), Offset.offset(1e-6));
+            assertThat(first.path("loss").asDouble()).isCloseTo(Math.log(2), Offset.offset(1e-15));
+            assertThat(first.path("reward_chosen").asDouble()).isZero();
         }
         if (kind.equals("grpo")) {
             assertThat(first.path("kl").asDouble()).isZero();

@@ -11,7 +11,7 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** Pairs of answers with what the reference thinks of them, which is asked once all pairs are known. */
 final class PairSink implements RowSink {
-    /** Pairs that the reference sees together: its values depend on it in their last bits. */
+    /** Pairs of one call to the reference. */
     private static final int TOGETHER = 8;
 
     private final SetPlace place;

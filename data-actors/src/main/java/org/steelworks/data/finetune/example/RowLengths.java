@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import org.steelworks.core.example.MarkedToken;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -21,6 +22,9 @@ public final class RowLengths {
 
     private long rows;
     private boolean complete = true;
+    private long pairs;
+    private long promptTokens;
+    private long answerTokens;
 
     /** The rows that a run trains on, and those that it validates with. */
     public record Sides(RowLengths train, RowLengths validation) {}
@@ -72,7 +76,12 @@ public final class RowLengths {
                             .mapToInt(row -> row.length)
                             .max()
                             .orElseThrow();
-                    (QuestionHash.isHeldOut(example.question(), heldOutShare) ? heldOut : train).add(length);
+                    boolean held = QuestionHash.isHeldOut(example.question(), heldOutShare);
+                    (held ? heldOut : train).add(length);
+                    if (example.rows().size() == 2) {
+                        (held ? sides.validation : sides.train)
+                                .addPair(example.rows().get(0), example.rows().get(1));
+                    }
                 }
             });
         } catch (SampleFull full) {
@@ -102,6 +111,28 @@ public final class RowLengths {
     private void add(List<Integer> lengths, double weight) {
         rows += lengths.size();
         lengths.forEach(length -> weights.merge(length, weight / lengths.size(), Double::sum));
+    }
+
+    private void addPair(int[] chosen, int[] rejected) {
+        int prompt = 0;
+        while (prompt < Math.min(chosen.length, rejected.length)
+                && chosen[prompt] == rejected[prompt]
+                && !MarkedToken.isLearnt(chosen[prompt])) {
+            prompt++;
+        }
+        pairs++;
+        promptTokens += prompt;
+        answerTokens += chosen.length + rejected.length - 2L * prompt;
+    }
+
+    /** Mean tokens of a preference pair's prompt; 0 without pairs. */
+    public double meanPrompt() {
+        return (double) promptTokens / Math.max(1, pairs);
+    }
+
+    /** Mean tokens of a preference pair's two answers together; 0 without pairs. */
+    public double meanAnswers() {
+        return (double) answerTokens / Math.max(1, pairs);
     }
 
     /** Whether no row was found. */

@@ -8,8 +8,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.testkit.TestModels;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -83,8 +87,8 @@ class KernelResultsTest {
         KernelSource kept = KeptKernels.all().get(KeptKernels.FINE_TUNING);
         KernelSource present = KernelLibrary.kernelSource();
         for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
-            List<String> kernels =
-                    TrainingKernels.of(GoldenFiles.spec(variant), new ObjectiveSpec(kind, 8, null, null));
+            List<String> kernels = TrainingKernels.of(
+                    GoldenFiles.spec(variant), new ObjectiveSpec(kind, 8, null, null), Arithmetic.V1);
 
             assertThat(KernelResults.ofResources().name(present, kernels))
                     .as(
@@ -92,5 +96,18 @@ class KernelResultsTest {
                             String.join("\n", KernelResults.lines(present.kernels(kernels))))
                     .isEqualTo(KernelSource.digest(kept.kernels(kernels)));
         }
+    }
+
+    /** The name is the digest that the first build with a head for the learnt tokens wrote. */
+    @Test
+    void shouldKeepTheNameOfSftRunsThatSkipUnlearntTokens() {
+        ModelSpec llama = TestModels.small()
+                .family("llama")
+                .feedForward(FeedForwardSpec.swiGlu(24))
+                .build();
+        List<String> kernels = TrainingKernels.of(llama, new ObjectiveSpec(RunKind.SFT, 8, null, null), Arithmetic.V1);
+
+        assertThat(KernelResults.ofResources().name(KernelLibrary.kernelSource(), kernels))
+                .isEqualTo("04a2e27b96be47758af270eded6d787135b4ef9022a01ab72e76474f337c7a17");
     }
 }

@@ -8,7 +8,8 @@ public final class NewChapter {
             names = "--new-chapter",
             description = "Resume even if a different CPU, thread count or build changes the numerical results. The run"
                     + " then starts a new chapter (a range of steps with the same numerics) at its newest"
-                    + " checkpoint. Has no effect if nothing differs.")
+                    + " checkpoint. A DPO or GRPO run of an earlier release moves to the faster arithmetic of this one."
+                    + " Has no effect if nothing differs.")
     private boolean asked;
 
     public boolean asked() {

@@ -82,7 +82,8 @@ public final class RunCopies {
                 setup.checkpointEvery(),
                 setup.validationBatches(),
                 setup.objective(),
-                setup.threads());
+                setup.threads(),
+                setup.arithmetic());
     }
 
     /** A worker serves the run. */

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.finetune;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.example.RowScorer;
@@ -66,13 +67,17 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
         }
     }
 
+    /** Each pair has a pass of its own, as in training, so the policy's first values have the same bits. */
     @Override
     public double[] score(int[] rows, int count) {
         return device.call("score rows", () -> {
-            TokenObjective.Seen seen = decoder.seen(MicroBatch.ofRows(rows, count), weights, () -> false);
+            int width = rows.length / count;
             double[] sums = new double[count];
-            for (int row = 0; row < count; row++) {
-                sums[row] = seen.sum(row);
+            for (int row = 0; row < count; row += 2) {
+                MicroBatch pair = MicroBatch.ofRows(Arrays.copyOfRange(rows, row * width, (row + 2) * width), 2);
+                TokenObjective.Seen seen = decoder.seen(pair.inGroups(2), weights, () -> false);
+                sums[row] = seen.sum(0);
+                sums[row + 1] = seen.sum(1);
             }
             return sums;
         });

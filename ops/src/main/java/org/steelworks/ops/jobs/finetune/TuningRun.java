@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
@@ -36,8 +38,12 @@ public final class TuningRun {
     private static final String FILE = "rows.json";
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** What is kept of the making; paths as they were found. */
-    private record Made(String start, String tokenizer, RowsReport rows) {}
+    /**
+     * What is kept of the making; paths as they were found.
+     *
+     * @param arithmetic of the stored reference values and of the first chapter; null in folders of earlier releases
+     */
+    private record Made(String start, String tokenizer, RowsReport rows, Arithmetic arithmetic) {}
 
     private TuningRun() {}
 
@@ -62,10 +68,18 @@ public final class TuningRun {
         if (!spec.kind().tunes()) {
             return spec;
         }
-        Path folder = dir.resolve(FOLDER);
-        Path file = folder.resolve(FILE);
+        return with(spec, dir.resolve(FOLDER), made(dir));
+    }
+
+    /** The arithmetic of a prepared run's first chapter. Its fingerprint says the same, but is stored only with a checkpoint. */
+    public static Arithmetic firstArithmetic(RunSpec spec, Path dir) throws IOException {
+        return Objects.requireNonNullElse(spec.kind().tunes() ? made(dir).arithmetic() : null, Arithmetic.V1);
+    }
+
+    private static Made made(Path dir) throws IOException {
+        Path file = dir.resolve(FOLDER).resolve(FILE);
         try {
-            return with(spec, folder, JSON.readValue(Files.readAllBytes(file), Made.class));
+            return JSON.readValue(Files.readAllBytes(file), Made.class);
         } catch (JsonProcessingException e) {
             throw new IOException(
                     file + " cannot be read (" + e.getOriginalMessage()
@@ -85,8 +99,7 @@ public final class TuningRun {
         if (!spec.kind().tunes()) {
             return "";
         }
-        Made made = JSON.readValue(Files.readAllBytes(dir.resolve(FOLDER).resolve(FILE)), Made.class);
-        ExampleCounts counts = made.rows().examples();
+        ExampleCounts counts = made(dir).rows().examples();
         return String.join("; ", counts.lines()) + lateWarning(spec) + "\n"
                 + String.join("\n", counts.input().lines());
     }
@@ -128,7 +141,7 @@ public final class TuningRun {
             // each step asks the reference itself
             rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
         }
-        Made made = new Made(start.toString(), tokenizer.toString(), rows);
+        Made made = new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST);
         new AtomicPublish(store)
                 .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
     }

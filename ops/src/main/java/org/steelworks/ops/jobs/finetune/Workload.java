@@ -1,9 +1,11 @@
 package org.steelworks.ops.jobs.finetune;
 
 import java.io.IOException;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
+import org.steelworks.gpu.plan.PacePlan;
 
 /**
  * The size of a run's micro-batches, for estimates of time and memory.
@@ -13,8 +15,10 @@ import org.steelworks.data.finetune.example.RowLengths;
  * @param longest positions of the longest row that the run is expected to meet
  * @param validationLength as {@code length}, in validations
  * @param validationBatches micro-batches of one validation; 0 without validation data
+ * @param computed how much of the padded rows is computed
  */
-public record Workload(long steps, int length, int longest, int validationLength, int validationBatches) {
+public record Workload(
+        long steps, int length, int longest, int validationLength, int validationBatches, PacePlan.Computed computed) {
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
     private static final double PADDING = 3.5;
 
@@ -25,12 +29,16 @@ public record Workload(long steps, int length, int longest, int validationLength
                 || (run.kind().tunes()
                         && (run.examples().validationShare() > 0
                                 || !run.examples().validation().isEmpty()));
+        ObjectiveSpec.Grpo grpo =
+                run.objective() == null ? null : run.objective().grpo();
+        double answers = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
         return new Workload(
                 run.train().steps(),
                 length,
                 length,
                 length,
-                validates ? run.train().validateBatches() : 0);
+                validates ? run.train().validateBatches() : 0,
+                grpo == null ? PacePlan.Computed.ALL : shared(run, length, grpo.promptTokens(), answers));
     }
 
     /**
@@ -58,13 +66,23 @@ public record Workload(long steps, int length, int longest, int validationLength
         double draws = (double) steps * train.globalBatch();
         boolean meetsAll = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
         long validationRows = validation.count().orElse(Integer.MAX_VALUE);
+        int length = padded(run, rows.longestOf(train.microBatch()));
         return new Workload(
                 steps,
-                padded(run, rows.longestOf(train.microBatch())),
+                length,
                 padded(run, rows.longestOf(meetsAll ? Double.POSITIVE_INFINITY : draws)),
                 padded(run, validation.longestOf(train.microBatch())),
-                (int) Math.min(
-                        train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()));
+                (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
+                run.objective().dpo() == null
+                        ? PacePlan.Computed.ALL
+                        : shared(run, length, rows.meanPrompt(), rows.meanAnswers()));
+    }
+
+    /** For a group or pair with so many tokens in its prompt, and in all of its answers. */
+    private static PacePlan.Computed shared(RunSpec run, int length, double prompt, double answers) {
+        double padded = (double) run.objective().rows() * length;
+        boolean shares = !run.model().spec().feedForward().mixesPositions();
+        return new PacePlan.Computed(shares ? (prompt + answers) / padded : 1, answers / padded);
     }
 
     private static int padded(RunSpec run, double length) {

@@ -125,6 +125,7 @@ public final class PaceProbe {
                 run.model().spec(),
                 train,
                 workload.length(),
+                workload.computed(),
                 shape,
                 times,
                 workers,

@@ -21,6 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.StashBuffer;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.policy.SaveSchedule;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobAnswer;
@@ -71,7 +72,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private record Asked(RunCommand command) implements Message {}
 
     /** @param examples what a fine-tuning run was just made of; empty where nothing was */
-    private record Looked(RunSpec spec, ShardRequest shards, DataRecord known, String examples, Throwable failure)
+    private record Looked(
+            RunSpec spec,
+            Arithmetic arithmetic,
+            ShardRequest shards,
+            DataRecord known,
+            String examples,
+            Throwable failure)
             implements Message {}
 
     private record Fed(RunFeeder.Report report) implements Message {}
@@ -109,6 +116,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** The recipe's run, with its rows where it is one that fine-tunes. */
     private RunSpec spec;
 
+    private Arithmetic firstArithmetic;
     private DataRecord known;
     private MovingFeed feed;
     private RunDataState book;
@@ -144,7 +152,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
                 Futures.supply(blocking, this::look),
-                (looked, error) -> error == null ? looked : new Looked(null, null, null, "", error));
+                (looked, error) -> error == null ? looked : new Looked(null, null, null, null, "", error));
     }
 
     /** What is known before any shard is read: whether the folder may be used, and which shards the run needs. */
@@ -161,6 +169,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         DataRecord record = RunDataFile.read(dir);
         return new Looked(
                 prepared,
+                TuningRun.firstArithmetic(prepared, dir),
                 RunDataState.request(run(), prepared, dir, record),
                 record,
                 isMade ? "" : TuningRun.examples(prepared, dir),
@@ -336,6 +345,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             return failed(looked.failure());
         }
         spec = looked.spec();
+        firstArithmetic = looked.arithmetic();
         known = looked.known();
         examples = looked.examples();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, Fed::new);
@@ -427,6 +437,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         book.validationBatches(),
                         request.workers(),
                         request.fence())
+                .begunWith(firstArithmetic)
                 .withNewChapter(request.newChapter()
                         || TrainingSettings.newChapter(
                                 getContext().getSystem().settings().config()));

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Decision;
@@ -37,7 +39,6 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
@@ -92,7 +93,7 @@ public final class LedgerReplay {
     private final RunSetup setup;
     private final Listener listener;
 
-    private LedgerReplay(RunSpec spec, Path dir, Path checkpoints, Listener listener) {
+    private LedgerReplay(RunSpec spec, Path dir, Path checkpoints, Listener listener) throws IOException {
         this.spec = spec;
         this.dir = dir;
         this.setup = RunAssignment.of(
@@ -104,6 +105,7 @@ public final class LedgerReplay {
                         0,
                         1,
                         0)
+                .begunWith(TuningRun.firstArithmetic(spec, dir))
                 .setup();
         this.listener = listener;
     }
@@ -196,18 +198,14 @@ public final class LedgerReplay {
                             + " needs access to the whole run folder");
         }
         List<ReplayPlan.Part> parts = parts(dir, checkpoints, from, to);
+        Chapter last = parts.get(parts.size() - 1).chapter();
         try (RunData data = RunData.open(replay.spec, folder);
-                DeviceThread device = DeviceThread.start(new DeviceSettings(
-                        replay.threads(parts.get(parts.size() - 1).chapter()), 1))) {
-            return new Sight(identity, device.call("look", replay::fingerprint));
-        }
-    }
-
-    private Fingerprint fingerprint() {
-        try (KernelLibrary host = KernelLibrary.open();
-                KernelLibrary compute =
-                        KernelLibrary.open(Placement.of(setup.train().device()))) {
-            return RunDevice.fingerprint(host, compute, setup);
+                DeviceThread device = DeviceThread.start(new DeviceSettings(replay.threads(last), 1))) {
+            return new Sight(identity, device.call("look", () -> {
+                try (KernelLibrary host = KernelLibrary.open()) {
+                    return RunDevice.fingerprint(host, replay.setup.matching(last.fingerprint()));
+                }
+            }));
         }
     }
 
@@ -275,32 +273,50 @@ public final class LedgerReplay {
 
     private List<Verdict> replay(RunData data, StepLedgerReader ledger, List<Start> starts)
             throws IOException, InterruptedException {
-        try (KernelLibrary library = KernelLibrary.open();
-                RunDevice work = RunDevice.open(
-                        library, setup, new RunStateSource(setup), BufferSource.PRIVATE, AnswerJudge.of(setup))) {
-            boolean some = starts.stream()
-                    .anyMatch(start -> foreign(start, work.fingerprint()).isEmpty());
+        Map<Arithmetic, List<Start>> versions = new EnumMap<>(Arithmetic.class);
+        starts.forEach(start -> versions.computeIfAbsent(
+                        setup.matching(start.fingerprint()).arithmetic(), version -> new ArrayList<>())
+                .add(start));
+        try (KernelLibrary library = KernelLibrary.open()) {
+            boolean some = versions.entrySet().stream().anyMatch(version -> {
+                Fingerprint here = RunDevice.fingerprint(library, setup.with(version.getKey()));
+                return version.getValue().stream()
+                        .anyMatch(start -> foreign(start, here).isEmpty());
+            });
             List<Verdict> verdicts = new ArrayList<>();
-            for (Start start : starts) {
-                ReplayPlan.Part part = start.part();
-                Optional<String> foreign = foreign(start, work.fingerprint());
-                if (foreign.isPresent() && some) {
-                    listener.note("steps " + part.from() + " to " + part.to() + " are of chapter "
-                            + part.chapter().number() + " and were skipped: " + foreign.get());
-                    continue;
+            // a run never returns to an older arithmetic, so the verdicts stay in order
+            for (Map.Entry<Arithmetic, List<Start>> version : versions.entrySet()) {
+                RunSetup own = setup.with(version.getKey());
+                try (RunDevice work = RunDevice.open(
+                        library, own, new RunStateSource(own), BufferSource.PRIVATE, AnswerJudge.of(own))) {
+                    for (Start start : version.getValue()) {
+                        replay(work, data, ledger, start, some).ifPresent(verdicts::add);
+                    }
                 }
-                foreign.ifPresent(listener::note);
-                TrainStep step = new TrainStep(
-                        work, StepSpecs.of(setup, work.memory().buckets().size()));
-                step.load(start.base());
-                ReplayRule.Differs differs = firstDifference(step, data, ledger, start.base(), part.from(), part.to());
-                String note = foreign.map(why -> ". Note: " + why).orElse("");
-                Reason difference =
-                        differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
-                verdicts.add(new Verdict(part.from(), part.to(), start.base().step(), difference));
             }
             return verdicts;
         }
+    }
+
+    /** @param skipsForeign whether a part with another fingerprint than this machine's is skipped */
+    private Optional<Verdict> replay(
+            RunDevice work, RunData data, StepLedgerReader ledger, Start start, boolean skipsForeign)
+            throws IOException, InterruptedException {
+        ReplayPlan.Part part = start.part();
+        Optional<String> foreign = foreign(start, work.fingerprint());
+        if (foreign.isPresent() && skipsForeign) {
+            listener.note("steps " + part.from() + " to " + part.to() + " are of chapter "
+                    + part.chapter().number() + " and were skipped: " + foreign.get());
+            return Optional.empty();
+        }
+        foreign.ifPresent(listener::note);
+        TrainStep step =
+                new TrainStep(work, StepSpecs.of(setup, work.memory().buckets().size()));
+        step.load(start.base());
+        ReplayRule.Differs differs = firstDifference(step, data, ledger, start.base(), part.from(), part.to());
+        String note = foreign.map(why -> ". Note: " + why).orElse("");
+        Reason difference = differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.what() + note);
+        return Optional.of(new Verdict(part.from(), part.to(), start.base().step(), difference));
     }
 
     /**

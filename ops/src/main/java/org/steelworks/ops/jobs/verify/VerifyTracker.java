@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
 
@@ -76,7 +77,7 @@ public final class VerifyTracker {
 
     private static Optional<String> difference(Part part, Fingerprint here) {
         Fingerprint wanted = part.chapter().fingerprint();
-        return wanted == null ? Optional.empty() : wanted.difference(here);
+        return wanted == null ? Optional.empty() : wanted.difference(here.with(Arithmetic.of(wanted)));
     }
 
     private List<Part> wanted(Collection<Part> parts) {

@@ -1,0 +1,80 @@
+package org.steelworks.gpu.model;
+
+import java.util.Arrays;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * Groups of answers as one row, in which each prompt occurs once. A group is its prompt and then its answers. An answer continues
+ * the prompt's positions, and attends to the prompt and to itself. It starts with the prompt's last token, whose target differs
+ * from answer to answer, and ends at its last target. There is no padding. Pure.
+ *
+ * @param origins for each token of the row, its index in the micro-batch
+ * @param parts the stretches that attend by themselves, as in {@link RowLayout#parts}
+ */
+record SharedPrompts(int[] origins, long[] parts) {
+
+    static SharedPrompts of(MicroBatch rows) {
+        IntStream.Builder origins = IntStream.builder();
+        LongStream.Builder parts = LongStream.builder();
+        int end = 0;
+        for (int first = 0; first < rows.batch(); first += rows.group()) {
+            int shared = sharedLength(rows, first);
+            int prompt = end;
+            end = append(first * rows.length(), shared, end, origins, parts);
+            int answers = end;
+            for (int row = first; row < first + rows.group(); row++) {
+                end = append(row * rows.length() + shared, neededLength(rows, row) - shared, end, origins, parts);
+            }
+            if (prompt < answers && answers < end) {
+                parts.add(0).add(answers).add(end).add(prompt).add(answers);
+            }
+        }
+        return new SharedPrompts(origins.build().toArray(), parts.build().toArray());
+    }
+
+    /** Appends tokens that attend causally to each other, and returns the new end of the row. */
+    private static int append(int origin, int count, int end, IntStream.Builder origins, LongStream.Builder parts) {
+        if (count <= 0) {
+            return end;
+        }
+        IntStream.range(origin, origin + count).forEach(origins);
+        parts.add(0).add(end).add(end + count).add(end).add(end + count);
+        return end + count;
+    }
+
+    /** The leading positions at which all rows of a group have the same token, and none has a target. */
+    private static int sharedLength(MicroBatch rows, int first) {
+        for (int i = 0; i < rows.length(); i++) {
+            for (int row = first; row < first + rows.group(); row++) {
+                int at = row * rows.length() + i;
+                if (rows.target(at) != MicroBatch.NOT_LEARNT || rows.id(at) != rows.id(first * rows.length() + i)) {
+                    return i;
+                }
+            }
+        }
+        return 0;
+    }
+
+    /** The positions of a row up to its last target. */
+    private static int neededLength(MicroBatch rows, int row) {
+        int length = rows.length();
+        while (length > 0 && rows.target(row * rows.length() + length - 1) == MicroBatch.NOT_LEARNT) {
+            length--;
+        }
+        return length;
+    }
+
+    /** The tokens and targets of the row. */
+    MicroBatch row(MicroBatch rows) {
+        return MicroBatch.of(
+                Arrays.stream(origins).mapToLong(rows::id).toArray(),
+                Arrays.stream(origins).mapToLong(rows::target).toArray(),
+                1);
+    }
+
+    /** The rotary position of each token. */
+    int[] positions(MicroBatch rows) {
+        return Arrays.stream(origins).map(origin -> origin % rows.length()).toArray();
+    }
+}

@@ -1,0 +1,88 @@
+package org.steelworks.gpu.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.FloatBuffer;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.objective.DpoLoss;
+import org.steelworks.gpu.tensor.FlatVectors;
+
+class SharedPromptsTest {
+    private static final int PAD = MarkedToken.padding(0);
+
+    private static int said(int id) {
+        return MarkedToken.learnt(id);
+    }
+
+    /** A pair with the prompt 1 2 3, a pair whose prompt is one token, and a pair whose prompts differ in their second token. */
+    private static MicroBatch pairs() {
+        int[][] rows = {
+            {1, 2, 3, said(4), said(5)},
+            {1, 2, 3, said(6), PAD},
+            {7, said(8), PAD, PAD, PAD},
+            {7, said(9), 10, said(11), PAD},
+            {1, 12, 3, said(13), PAD},
+            {1, 14, 3, said(15), PAD}
+        };
+        return MicroBatch.ofRows(
+                Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray(), rows.length);
+    }
+
+    @Test
+    void aPromptOccursOnceAndEachAnswerContinuesItsPositions() {
+        MicroBatch pairs = pairs().inGroups(2);
+        SharedPrompts shared = SharedPrompts.of(pairs);
+        MicroBatch row = shared.row(pairs);
+
+        assertThat(IntStream.range(0, row.length()).mapToLong(row::id).toArray())
+                .containsExactly(1, 2, 3, 4, 3, 7, 7, 9, 10, 1, 12, 3, 14, 3);
+        assertThat(shared.positions(pairs)).containsExactly(0, 1, 2, 3, 2, 0, 0, 1, 2, 0, 1, 2, 1, 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v1_raw", "raw_senet", "softmoe_v3_senet"})
+    void groupsGiveTheGradientOfSeparateRows(String variant) {
+        OnDevice.run(library -> {
+            try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
+                    DeviceVectors weights = decoder.bind(FlatVectors.initial(decoder.table(), 5))) {
+                long open = library.memory().openTensors();
+                FlatVectors expected = gradient(decoder, weights, pairs());
+                FlatVectors found = gradient(decoder, weights, pairs().inGroups(2));
+
+                assertThat(library.memory().openTensors()).isEqualTo(open);
+                for (Parameter parameter : decoder.table().parameters()) {
+                    FloatBuffer wanted = expected.bytes(parameter).asFloatBuffer();
+                    FloatBuffer got = found.bytes(parameter).asFloatBuffer();
+                    double distance = 0;
+                    double length = 0;
+                    for (int i = 0; i < wanted.limit(); i++) {
+                        distance += Math.pow(got.get(i) - wanted.get(i), 2);
+                        length += Math.pow(wanted.get(i), 2);
+                    }
+                    // fp32 sums in another order; a gradient may also cancel to almost nothing
+                    assertThat(Math.sqrt(distance)).as(parameter.name()).isLessThan(1e-4 * Math.sqrt(length) + 1e-7);
+                }
+            }
+        });
+    }
+
+    private static FlatVectors gradient(SteelDecoder decoder, DeviceVectors weights, MicroBatch rows) {
+        FlatVectors gradient = FlatVectors.zeros(decoder.table());
+        DpoLoss loss = new DpoLoss(new ObjectiveSpec.Dpo(0.1, 0, false, 0.5, "", true), new double[rows.batch()]);
+        try (DeviceVectors sums = decoder.mirror(gradient)) {
+            decoder.forwardBackward(
+                    rows, weights, loss, new GradientTarget(sums, false, 1), 1, SectionListener.NONE, () -> false);
+        }
+        return gradient;
+    }
+}
