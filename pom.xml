@@ -53,7 +53,7 @@
     <errorprone.version>2.42.0</errorprone.version>
 
     <!-- What the JVM of a test must open: Agrona's Unsafe access and the node's large direct buffers. -->
-    <steel.test.jvm>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED -XX:MaxDirectMemorySize=4g -Xmx2g -Djava.net.preferIPv4Stack=true</steel.test.jvm>
+    <steel.test.jvm>--add-opens java.base/jdk.internal.module=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED -XX:MaxDirectMemorySize=4g -Xmx2g -Djava.net.preferIPv4Stack=true</steel.test.jvm>
     <!-- Most tests end before the second compiler has paid off, and on two cores it takes half of the processor time. Long forms set 4. -->
     <steel.test.tier>1</steel.test.tier>
     <!-- A missing path such as a/b is also a hub name: ordinary tests must not ask a hub for it. -->

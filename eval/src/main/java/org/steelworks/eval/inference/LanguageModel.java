@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,82 +16,56 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.digest.Digest128;
-import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.gpu.generate.PromptLogits;
 import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.MicroBatchLoss;
-import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.objective.CausalLmLoss;
-import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.vector.KernelChoice;
+import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * A loaded model with its tokenizer, computing on a device thread of its own. Calls wait for each other and for
- * their result; results are a function of weights, arguments and the thread count. Safe for any thread but the device's.
+ * their result; results are a function of weights and arguments, and with libtorch of the thread count. Safe for any thread but the device's.
  */
 public final class LanguageModel implements AutoCloseable {
     private static final int MOST_WAITING = 64;
 
+    /** The prefix cache has room for this many sequences of full length. */
+    private static final int KEPT_SEQUENCES = 4;
+
+    /** The CPU decoder's prefix cache takes at most this part of the heap. */
+    private static final int KEPT_HEAP_DIVISOR = 16;
+
     private final String name;
     private final ModelSpec spec;
+    private final ModelSize size;
     private final List<String> notes;
-    private final FlatVectors weights;
     private final Optional<Tokenizer> tokenizer;
     private final DeviceThread device;
-    private Loaded loaded;
+    private Backend backend;
+    /** For the calls that are not shared. */
+    private Decoder<?> decoder;
     /** Empty where it was not fine-tuned here. */
     private Optional<TrainedPrompt> trained = Optional.empty();
 
     private List<Integer> endTokens = List.of();
 
-    /** What lives on the device thread. */
-    private record Loaded(KernelLibrary library, SteelDecoder decoder, DeviceVectors views, PromptLogits prompts)
-            implements AutoCloseable {
-        static Loaded open(FlatVectors weights, ModelDevice on) {
-            KernelLibrary library = KernelLibrary.open(on.placement());
-            try {
-                SteelDecoder decoder = new SteelDecoder(library, weights.table(), on.precision());
-                DeviceVectors views = decoder.bind(weights);
-                return new Loaded(library, decoder, views, new PromptLogits(decoder, views));
-            } catch (RuntimeException e) {
-                library.close();
-                throw e;
-            }
-        }
-
-        @Override
-        public void close() {
-            prompts.close();
-            views.close();
-            decoder.close();
-            library.close();
-        }
-    }
-
     private LanguageModel(
-            String name,
-            ModelSpec spec,
-            List<String> notes,
-            FlatVectors weights,
-            Optional<Tokenizer> tokenizer,
-            DeviceThread device) {
+            String name, ModelSize size, List<String> notes, Optional<Tokenizer> tokenizer, DeviceThread device) {
         this.name = name;
-        this.spec = spec;
+        this.spec = size.spec();
+        this.size = size;
         this.notes = notes;
-        this.weights = weights;
         this.tokenizer = tokenizer;
         this.device = device;
     }
@@ -104,7 +79,7 @@ public final class LanguageModel implements AutoCloseable {
      * @throws IOException when model or tokenizer cannot be read, or do not belong together
      */
     public static LanguageModel load(Path path, Path tokenizer, ModelDevice on) throws IOException {
-        return load(path, tokenizer, on, spec -> {});
+        return load(path, tokenizer, on, size -> {});
     }
 
     /**
@@ -112,15 +87,16 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @param room hears what it is before the weights are read, and throws where there is no room
      */
-    public static LanguageModel load(Path path, Path tokenizer, ModelDevice on, Consumer<ModelSpec> room)
+    public static LanguageModel load(Path path, Path tokenizer, ModelDevice on, Consumer<ModelSize> room)
             throws IOException {
         try (ModelFolder folder = ModelFolder.open(path)) {
-            room.accept(folder.spec());
+            ModelSize size = ModelSize.of(folder.spec(), folder.isBf16(), on);
+            room.accept(size);
             Optional<Tokenizer> words = openTokenizer(folder, tokenizer);
             try {
                 Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, tokenizer);
                 List<Integer> endTokens = endTokens(folder, trained);
-                LanguageModel model = start(folder.name(), folder.spec(), folder.notes(), folder.weights(), words, on);
+                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source()::read, words, on);
                 model.trained = trained;
                 model.endTokens = endTokens;
                 return model;
@@ -161,9 +137,10 @@ public final class LanguageModel implements AutoCloseable {
             throws IOException {
         Optional<Tokenizer> words = tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
         try {
-            FlatVectors weights = FlatVectors.initial(ParameterTable.of(spec), seed);
-            return start("untrained", spec, List.of(), weights, words, on);
-        } catch (RuntimeException e) {
+            PackedWeights.Source initial =
+                    (parameter, first, out) -> ParameterInit.fill(parameter, seed, first, out.asFloatBuffer());
+            return start("untrained", ModelSize.of(spec, false, on), List.of(), initial, words, on);
+        } catch (IOException | RuntimeException e) {
             words.ifPresent(Tokenizer::close);
             throw e;
         }
@@ -171,15 +148,33 @@ public final class LanguageModel implements AutoCloseable {
 
     private static LanguageModel start(
             String name,
-            ModelSpec spec,
+            ModelSize size,
             List<String> notes,
-            FlatVectors weights,
+            PackedWeights.Source weights,
             Optional<Tokenizer> tokenizer,
-            ModelDevice on) {
-        FlatVectors computed = on.precision() == TrainSpec.Precision.FP32 ? weights : weights.narrowed();
-        DeviceThread device = DeviceThread.start(new DeviceSettings(on.threads(), MOST_WAITING));
-        LanguageModel model = new LanguageModel(name, spec, notes, computed, tokenizer, device);
-        model.open(on);
+            ModelDevice on)
+            throws IOException {
+        if (on.int8() && !size.paged()) {
+            throw new IOException("--quantize int8 needs a dense model, --device cpu, --precision fp32 and a CPU with"
+                    + " FMA, and the model " + name + " does not run that way: omit --quantize");
+        }
+        long heap = Runtime.getRuntime().maxMemory();
+        if (size.paged() && size.weightBytes() > heap / 10 * 9) {
+            throw new IOException("the model " + name + " needs " + (size.weightBytes() >> 20)
+                    + " MiB for its weights, and"
+                    + " this process may use " + (heap >> 20) + " MiB: try --quantize int8, or raise the limit with"
+                    + " STEEL_JVM_FLAGS=-XmxSIZE");
+        }
+        List<String> all = new ArrayList<>(notes);
+        if (on.placement() == Placement.HOST && !KernelChoice.hasFma()) {
+            all.add("This CPU has no FMA, so libtorch computes the model. Answers may then depend on --threads, --slots"
+                    + " and the CPU.");
+        }
+        DeviceThread device = size.paged()
+                ? DeviceThread.startWithoutLibtorch(MOST_WAITING)
+                : DeviceThread.start(new DeviceSettings(on.threads(), MOST_WAITING));
+        LanguageModel model = new LanguageModel(name, size, List.copyOf(all), tokenizer, device);
+        model.open(weights, on);
         return model;
     }
 
@@ -198,21 +193,28 @@ public final class LanguageModel implements AutoCloseable {
         return Optional.of(words);
     }
 
-    private void open(ModelDevice on) {
+    private void open(PackedWeights.Source weights, ModelDevice on) throws IOException {
+        ParameterTable table = ParameterTable.of(spec);
+        long kept = KEPT_SEQUENCES * size.cacheBytes(spec.maxPositions());
+        long heap = Runtime.getRuntime().maxMemory() / KEPT_HEAP_DIVISOR;
         try {
-            loaded = device.call("load the model", () -> Loaded.open(weights, on));
+            backend = device.call(
+                    "load the model",
+                    () -> size.paged()
+                            ? VectorBackend.open(table, weights, on)
+                            : TorchBackend.open(table, weights, on));
+            decoder = backend.decoder(size.paged() ? Math.min(kept, heap) : kept);
         } catch (RuntimeException e) {
             device.close();
+            if (e instanceof IllegalStateException && e.getCause() instanceof IOException unreadable) {
+                throw unreadable;
+            }
             throw e;
         }
     }
 
-    /** Bytes of a model's weights in memory. */
-    public static long weightBytes(ModelSpec spec) {
-        return ParameterTable.of(spec).vectors().stream()
-                        .mapToLong(FlatVector::length)
-                        .sum()
-                * Float.BYTES;
+    public ModelSize size() {
+        return size;
     }
 
     /** What users call it. */
@@ -265,38 +267,31 @@ public final class LanguageModel implements AutoCloseable {
 
     /** Digest of all weights as they are computed with, whatever file they came from. */
     public Digest128 digest() {
-        DigestStream stream = new DigestStream();
-        for (FlatVector vector : weights.table().vectors()) {
-            stream.put(weights.bytes(vector.ordinal()));
-        }
-        return stream.digest();
+        return backend.digest();
     }
 
     /** What results depend on besides weights and arguments, see {@link DeviceFacts}. */
     public Map<String, String> deviceFacts() {
-        return onDevice("facts", () -> DeviceFacts.items(loaded.library()));
+        return onDevice("facts", backend::facts);
     }
 
     /** Logits of the token that follows {@code ids}, one per vocabulary id. */
     public float[] nextTokenLogits(int[] ids, BooleanSupplier cancelled) {
         checkLength(ids.length);
-        return onDevice("logits", () -> loaded.prompts().next(ids, cancelled));
+        return onDevice("logits", () -> decoder.read(ids, -1, cancelled).logits());
     }
 
     /** Cross-entropy of a block, each token but the first given those before it. */
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         checkLength(block.length - 1);
-        MicroBatch batch = MicroBatch.ofBlocks(block, 1, block.length - 1);
-        CausalLmLoss loss = CausalLmLoss.plain(ignoreIndex);
-        return onDevice("loss", () -> loaded.decoder().loss(batch, loaded.views(), loss, cancelled));
+        return onDevice("loss", () -> backend.loss(block, ignoreIndex, cancelled));
     }
 
     /** Continues a prompt. The listener is called on the device thread. */
     public Completion generate(
             int[] prompt, Generator.Request request, Generator.TokenListener listener, BooleanSupplier cancelled) {
         checkLength(prompt.length);
-        return onDevice("generation", () -> new Generator(loaded.decoder(), loaded.views())
-                .generate(prompt, request, listener, cancelled));
+        return onDevice("generation", () -> new Generator(decoder).generate(prompt, request, listener, cancelled));
     }
 
     /**
@@ -305,11 +300,9 @@ public final class LanguageModel implements AutoCloseable {
      * @return to be closed before the model
      */
     public SharedGenerator share(SharedGenerator.Limits limits) {
-        BatchGenerator generator = onDevice(
-                "start generating",
-                () -> new BatchGenerator(loaded.decoder(), loaded.views(), limits.rows(), limits.remembered()));
+        BatchGenerator<?> generator = new BatchGenerator<>(backend.decoder(limits.remembered()), limits.rows());
         return new SharedGenerator(
-                spec,
+                size,
                 limits,
                 (what, body) -> onDevice(what, () -> {
                     body.accept(generator);
@@ -332,7 +325,8 @@ public final class LanguageModel implements AutoCloseable {
     @Override
     public void close() {
         device.call("free the model", () -> {
-            loaded.close();
+            decoder.clear();
+            backend.close();
             return null;
         });
         device.close();

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.WeightSource;
@@ -170,6 +171,14 @@ public final class ModelFolder implements Closeable {
         return tokenizerPlaces.stream()
                 .filter(place -> TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(place.resolve(file))))
                 .findFirst();
+    }
+
+    /** Whether its file stores every matrix in bf16. */
+    boolean isBf16() {
+        return source instanceof ModelImport model
+                && model.table().parameters().stream()
+                        .allMatch(
+                                parameter -> parameter.shape().rank() < 2 || model.type(parameter) == ElementType.BF16);
     }
 
     /** Reads all weights, as fp32. */

@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
@@ -28,7 +27,7 @@ public final class SharedGenerator implements AutoCloseable {
     /**
      * Bounds.
      *
-     * @param rows texts that are computed at once; the last bits of what is written depend on it
+     * @param rows texts that are computed at once; with libtorch, the last bits of what is written depend on it
      * @param waiting texts that may wait
      * @param memory bytes of the texts being written
      * @param remembered bytes of finished texts that are kept for prompts that begin like them
@@ -37,7 +36,7 @@ public final class SharedGenerator implements AutoCloseable {
 
     /** Runs something with the generator on the device, and waits for it. */
     interface OnDevice {
-        void run(String what, Consumer<BatchGenerator> body);
+        void run(String what, Consumer<BatchGenerator<?>> body);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedGenerator.class);
@@ -76,7 +75,7 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    private final ModelSpec spec;
+    private final ModelSize size;
     private final Limits limits;
     private final OnDevice device;
     private final Thread thread;
@@ -86,8 +85,8 @@ public final class SharedGenerator implements AutoCloseable {
     private boolean closed;
 
     /** @param device runs on the model's device; {@code LanguageModel#share} makes one */
-    SharedGenerator(ModelSpec spec, Limits limits, OnDevice device) {
-        this.spec = spec;
+    SharedGenerator(ModelSize size, Limits limits, OnDevice device) {
+        this.size = size;
         this.limits = limits;
         this.device = device;
         this.thread = Daemons.named("steel-generator").newThread(this::loop);
@@ -100,7 +99,7 @@ public final class SharedGenerator implements AutoCloseable {
      * @throws RejectedExecutionException when too many wait already, or it is closed
      */
     public void begin(int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
-        long bytes = BatchGenerator.bytes(spec, prompt.length, request.maxNewTokens());
+        long bytes = size.cacheBytes(BatchGenerator.capacity(size.spec(), prompt.length, request.maxNewTokens()));
         synchronized (this) {
             if (closed) {
                 throw new RejectedExecutionException("the model is being closed");
@@ -111,11 +110,6 @@ public final class SharedGenerator implements AutoCloseable {
             waiting.add(new Wanted(prompt, request, listener, cancelled, bytes));
             notifyAll();
         }
-    }
-
-    /** Bytes of a text that is as long as a model reads. */
-    public static long textBytes(ModelSpec spec) {
-        return BatchGenerator.bytes(spec, spec.maxPositions(), 1);
     }
 
     /** Whoever cannot take the news keeps nobody else from writing. */
@@ -163,7 +157,7 @@ public final class SharedGenerator implements AutoCloseable {
         }
     }
 
-    private void begin(BatchGenerator generator, Wanted wanted) {
+    private void begin(BatchGenerator<?> generator, Wanted wanted) {
         Followed followed = new Followed(wanted);
         try {
             generator.begin(wanted.prompt, wanted.request, followed, wanted.cancelled);

@@ -177,7 +177,7 @@ public final class EvalRun {
                 model.digest().hex(),
                 ModelConfigReader.write(model.spec()).toString(),
                 model.hasTokenizer() ? model.tokenizer().digest() : "",
-                spec.device().identity());
+                spec.device().identity(model.spec()));
         if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
             // the digest leaves it out
             all += Arrays.toString(model.tokenizer().promptStart());

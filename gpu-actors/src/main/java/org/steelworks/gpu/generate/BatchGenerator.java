@@ -1,54 +1,40 @@
 package org.steelworks.gpu.generate;
 
-import java.nio.ByteBuffer;
-import java.nio.FloatBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.tensor.AlignedBuffers;
-import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.model.ComputeCancelled;
-import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.KvCache;
-import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Writes any number of texts side by side. Each round reads a chunk of one prompt and writes a token of as many texts as there are
- * rows; texts take turns. What is written depends on the weights, the prompt, the request and the number of rows, never on
- * the other texts. Device thread only.
+ * Generates any number of sequences side by side. Each round prefills a chunk of a prompt, or several short ones, and decodes a token
+ * of as many sequences as there are rows. Sequences take turns. No sequence depends on the others. Device thread only.
+ *
+ * @param <S> the decoder's sequences
  */
-public final class BatchGenerator implements AutoCloseable {
-    private final SteelDecoder decoder;
-    private final DeviceVectors weights;
+public final class BatchGenerator<S> implements AutoCloseable {
+    /** A round prefills prompts until it has computed this many tokens. */
+    private static final int PREFILL_TOKENS = 64;
+
+    private record Open<S>(S sequence, DecodeState text) {}
+
+    private final Decoder<S> decoder;
     private final ModelSpec spec;
     private final int rows;
-    private final Prefill reader;
-    private final Deque<DecodeState> reading = new ArrayDeque<>();
-    private final Deque<DecodeState> writing = new ArrayDeque<>();
-    private final ByteBuffer stepLogits;
-    private final ByteBuffer promptLogits;
+    private final Deque<Open<S>> reading = new ArrayDeque<>();
+    private final Deque<Open<S>> writing = new ArrayDeque<>();
 
-    /**
-     * @param rows texts that are computed at once
-     * @param remembered bytes of finished texts that are kept, for prompts that begin like them
-     */
-    public BatchGenerator(SteelDecoder decoder, DeviceVectors weights, int rows, long remembered) {
+    /** @param rows sequences that are computed at once */
+    public BatchGenerator(Decoder<S> decoder, int rows) {
         if (rows < 1) {
             throw new IllegalArgumentException("rows " + rows + " must be at least 1");
         }
         this.decoder = decoder;
-        this.weights = weights;
-        this.spec = decoder.table().spec();
+        this.spec = decoder.spec();
         this.rows = rows;
-        this.reader = new Prefill(decoder, weights, remembered);
-        this.stepLogits = AlignedBuffers.allocate(DType.F32, (long) rows * spec.vocabSize());
-        this.promptLogits = AlignedBuffers.allocate(DType.F32, spec.vocabSize());
     }
 
     /** Most tokens that can follow a prompt; the last one is not read any more. */
@@ -56,9 +42,9 @@ public final class BatchGenerator implements AutoCloseable {
         return Math.min(wanted, spec.maxPositions() - promptLength + 1);
     }
 
-    /** Bytes that a text takes while it is written. */
-    public static long bytes(ModelSpec spec, int promptLength, int wanted) {
-        return KvCache.bytes(spec, promptLength + Math.max(0, room(spec, promptLength, wanted) - 1));
+    /** Most positions that a sequence has while it is generated. */
+    public static int capacity(ModelSpec spec, int promptLength, int wanted) {
+        return promptLength + Math.max(0, room(spec, promptLength, wanted) - 1);
     }
 
     /** Takes a text in; {@link #advance} writes it. */
@@ -67,10 +53,10 @@ public final class BatchGenerator implements AutoCloseable {
             throw new IllegalArgumentException("a prompt of " + prompt.length + " tokens must have 1 .. "
                     + spec.maxPositions() + ", the model's " + spec.maxPositionsKey());
         }
-        int room = room(spec, prompt.length, request.maxNewTokens());
-        KvCache cache = decoder.cache(prompt.length + Math.max(0, room - 1));
-        SequenceState text = new SequenceState(prompt, cache, request.promptAlternatives());
-        reading.add(new DecodeState(room, text, request, listener, cancelled));
+        int wanted = request.maxNewTokens();
+        DecodeState text = new DecodeState(room(spec, prompt.length, wanted), prompt, request, listener, cancelled);
+        reading.add(new Open<>(
+                decoder.open(prompt, capacity(spec, prompt.length, wanted), request.promptAlternatives()), text));
     }
 
     /** Texts that are not finished. */
@@ -80,15 +66,15 @@ public final class BatchGenerator implements AutoCloseable {
 
     /** One round. */
     public void advance() {
-        DecodeState next = reading.poll();
-        if (next != null && stillWanted(next)) {
-            readOn(next);
+        for (int tokens = 0; tokens < PREFILL_TOKENS && !reading.isEmpty(); ) {
+            Open<S> next = reading.remove();
+            tokens += stillWanted(next) ? prefill(next) : 0;
         }
-        List<DecodeState> turn = new ArrayList<>();
+        List<Open<S>> turn = new ArrayList<>();
         while (turn.size() < rows && !writing.isEmpty()) {
-            DecodeState text = writing.poll();
-            if (stillWanted(text)) {
-                turn.add(text);
+            Open<S> next = writing.remove();
+            if (stillWanted(next)) {
+                turn.add(next);
             }
         }
         if (!turn.isEmpty()) {
@@ -96,98 +82,80 @@ public final class BatchGenerator implements AutoCloseable {
         }
     }
 
-    private boolean stillWanted(DecodeState text) {
-        if (text.cancelled.getAsBoolean()) {
-            fail(text, new ComputeCancelled("the next token"));
+    private boolean stillWanted(Open<S> open) {
+        if (open.text.cancelled.getAsBoolean()) {
+            fail(open, new ComputeCancelled("the next token"));
             return false;
         }
         return true;
     }
 
-    private void readOn(DecodeState text) {
+    /** Returns the number of tokens that were computed. */
+    private int prefill(Open<S> open) {
         try {
-            List<SequenceState> active = Stream.concat(writing.stream(), reading.stream())
-                    .map(other -> other.reading)
+            List<S> others = Stream.concat(writing.stream(), reading.stream())
+                    .map(Open::sequence)
                     .toList();
-            Prefill.Read read = reader.next(text.reading, active, text.cancelled);
-            if (read == null) {
-                reading.add(text);
-                return;
+            Decoder.Prefilled read = decoder.prefill(open.sequence, others, open.text.cancelled);
+            if (read.logits() == null) {
+                reading.add(open);
+                return read.tokens();
             }
-            try (DeviceTensor last = read.last()) {
-                begun(text, last, read.scores());
+            if (open.text.request.promptAlternatives() >= 0) {
+                open.text.listener.onPrompt(read.scores());
             }
+            if (open.text.request.maxNewTokens() == 0) {
+                end(open, Completion.End.LENGTH);
+            } else {
+                choose(open, read.logits());
+            }
+            return read.tokens();
         } catch (RuntimeException e) {
-            fail(text, e);
+            fail(open, e);
+            return 0;
         }
     }
 
-    /** The prompt is read: its scores are told, and its last position says the first token. */
-    private void begun(DecodeState text, DeviceTensor last, List<TopLogProbs> scores) {
-        if (!scores.isEmpty()) {
-            text.listener.onPrompt(scores.subList(1, scores.size()));
-        }
-        if (text.request.maxNewTokens() == 0) {
-            end(text, Completion.End.LENGTH);
-            return;
-        }
-        decoder.logitsBehind(last, weights, promptLogits, text.cancelled);
-        chosen(text, row(promptLogits, 0));
-    }
-
-    private void step(List<DecodeState> turn) {
-        int[] ids = turn.stream().mapToInt(DecodeState::last).toArray();
-        List<KvCache> caches = turn.stream().map(text -> text.reading.cache).toList();
+    private void step(List<Open<S>> turn) {
+        int[] ids = turn.stream().mapToInt(open -> open.text.last()).toArray();
+        List<float[]> logits;
         try {
-            decoder.step(ids, weights, caches, rows, stepLogits, () -> false);
+            logits = decoder.step(turn.stream().map(Open::sequence).toList(), ids, rows);
         } catch (RuntimeException e) {
-            turn.forEach(text -> fail(text, e));
+            turn.forEach(open -> fail(open, e));
             return;
         }
         for (int i = 0; i < turn.size(); i++) {
-            DecodeState text = turn.get(i);
             try {
-                chosen(text, row(stepLogits, i));
+                choose(turn.get(i), logits.get(i));
             } catch (RuntimeException e) {
-                fail(text, e);
+                fail(turn.get(i), e);
             }
         }
     }
 
-    private float[] row(ByteBuffer logits, int row) {
-        float[] values = new float[spec.vocabSize()];
-        FloatBuffer all = logits.asFloatBuffer();
-        all.get(row * values.length, values);
-        return values;
+    private void choose(Open<S> open, float[] logits) {
+        open.text.choose(logits).ifPresentOrElse(end -> end(open, end), () -> writing.add(open));
     }
 
-    private void chosen(DecodeState text, float[] logits) {
-        Optional<Completion.End> end = text.choose(logits);
-        if (end.isPresent()) {
-            end(text, end.get());
-        } else {
-            writing.add(text);
-        }
+    private void end(Open<S> open, Completion.End end) {
+        open.text.listener.onEnd(end);
+        decoder.finish(open.sequence);
     }
 
-    private void end(DecodeState text, Completion.End end) {
-        text.listener.onEnd(end);
-        reader.keep(text.reading);
+    private void fail(Open<S> open, RuntimeException cause) {
+        decoder.discard(open.sequence);
+        open.text.listener.onFailure(cause);
     }
 
-    private static void fail(DecodeState text, RuntimeException cause) {
-        text.reading.close();
-        text.listener.onFailure(cause);
-    }
-
-    /** Ends all texts. */
+    /** Ends all texts, and empties the decoder's prefix cache. */
     @Override
     public void close() {
-        for (Deque<DecodeState> texts : List.of(reading, writing)) {
+        for (Deque<Open<S>> texts : List.of(reading, writing)) {
             while (!texts.isEmpty()) {
                 fail(texts.poll(), new ComputeCancelled("the end of the generator"));
             }
         }
-        reader.close();
+        decoder.clear();
     }
 }

@@ -6,7 +6,6 @@ import java.util.function.BooleanSupplier;
 
 /** One text of a {@link BatchGenerator}: its tokens so far, and what comes next. Device thread only. */
 final class DecodeState {
-    final SequenceState reading;
     final Generator.Request request;
     final WritingListener listener;
     final BooleanSupplier cancelled;
@@ -17,15 +16,9 @@ final class DecodeState {
 
     /** @param room most tokens that it may write */
     DecodeState(
-            int room,
-            SequenceState reading,
-            Generator.Request request,
-            WritingListener listener,
-            BooleanSupplier cancelled) {
-        int[] prompt = reading.tokens();
+            int room, int[] prompt, Generator.Request request, WritingListener listener, BooleanSupplier cancelled) {
         this.promptLength = prompt.length;
         this.room = room;
-        this.reading = reading;
         this.request = request;
         this.listener = listener;
         this.cancelled = cancelled;

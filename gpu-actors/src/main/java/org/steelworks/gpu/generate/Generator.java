@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.SteelDecoder;
 
 /** Writes one text at a time. A function of weights, prompt and request. Device thread only. */
 public final class Generator {
@@ -70,22 +68,20 @@ public final class Generator {
         }
     }
 
-    private final SteelDecoder decoder;
-    private final DeviceVectors weights;
+    private final Decoder<?> decoder;
 
-    public Generator(SteelDecoder decoder, DeviceVectors weights) {
+    /** The decoder's prefix cache serves later prompts, so the caller clears it at the end. */
+    public Generator(Decoder<?> decoder) {
         this.decoder = decoder;
-        this.weights = weights;
     }
 
     /** Continues {@code prompt}. */
     public Completion generate(int[] prompt, Request request, TokenListener listener, BooleanSupplier cancelled) {
         Collector collector = new Collector(listener);
-        try (BatchGenerator texts = new BatchGenerator(decoder, weights, 1, 0)) {
-            texts.begin(prompt, request, collector, cancelled);
-            while (texts.open() > 0) {
-                texts.advance();
-            }
+        BatchGenerator<?> texts = new BatchGenerator<>(decoder, 1);
+        texts.begin(prompt, request, collector, cancelled);
+        while (texts.open() > 0) {
+            texts.advance();
         }
         if (collector.failure != null) {
             throw collector.failure;

@@ -3,58 +3,63 @@ package org.steelworks.gpu.generate;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.Iterator;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
-/** What was read lately, within a number of bytes, the latest first. Device thread only. */
-final class PrefixCache implements AutoCloseable {
-    private record Kept(SequenceState reading, long bytes) {}
+/**
+ * The sequences that were used last, within a number of bytes. One thread.
+ *
+ * @param <S> a sequence and its KV cache
+ */
+final class PrefixCache<S> {
+    /** Each prompt is compared with all kept sequences. */
+    private static final int MAX_SEQUENCES = 256;
+
+    private record Kept<S>(S sequence, long bytes) {}
 
     private final long room;
-    private final Deque<Kept> kept = new ArrayDeque<>();
+    private final Consumer<S> free;
+    private final Deque<Kept<S>> kept = new ArrayDeque<>();
     private long used;
 
-    PrefixCache(long room) {
+    PrefixCache(long room, Consumer<S> free) {
         this.room = room;
+        this.free = free;
     }
 
-    /** Keeps a text that is finished, or frees it. */
-    void keep(SequenceState reading, long bytes) {
-        if (reading.read() == 0 || bytes > room) {
-            reading.close();
+    /** Keeps a finished sequence, or frees it. */
+    void keep(S sequence, long bytes) {
+        if (bytes > room) {
+            free.accept(sequence);
             return;
         }
-        kept.addFirst(new Kept(reading, bytes));
+        kept.addFirst(new Kept<>(sequence, bytes));
         used += bytes;
-        while (used > room) {
-            Kept oldest = kept.removeLast();
+        while (used > room || kept.size() > MAX_SEQUENCES) {
+            Kept<S> oldest = kept.removeLast();
             used -= oldest.bytes;
-            oldest.reading.close();
+            free.accept(oldest.sequence);
         }
     }
 
-    /** The text that shares most with {@code reading} beyond what that has, or null: one of those kept or being written. */
-    SequenceState longest(SequenceState reading, Collection<SequenceState> active) {
-        SequenceState best = null;
-        int most = reading.read();
-        for (SequenceState other : active) {
-            if (other != reading && other.shared(reading) > most) {
+    /** The open or kept sequence that shares the most positions, if that is more than {@code least}; otherwise null. */
+    S longest(Collection<S> open, ToIntFunction<S> shared, int least) {
+        S best = null;
+        int most = least;
+        for (S other :
+                Stream.concat(open.stream(), kept.stream().map(Kept::sequence)).toList()) {
+            int positions = shared.applyAsInt(other);
+            if (positions > most) {
                 best = other;
-                most = other.shared(reading);
-            }
-        }
-        for (Iterator<Kept> all = kept.iterator(); all.hasNext(); ) {
-            SequenceState other = all.next().reading;
-            if (other.shared(reading) > most) {
-                best = other;
-                most = other.shared(reading);
+                most = positions;
             }
         }
         return best;
     }
 
-    @Override
-    public void close() {
-        kept.forEach(one -> one.reading.close());
+    void clear() {
+        kept.forEach(one -> free.accept(one.sequence));
         kept.clear();
         used = 0;
     }

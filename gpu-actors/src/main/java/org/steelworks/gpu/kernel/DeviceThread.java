@@ -26,22 +26,28 @@ public final class DeviceThread implements AutoCloseable {
     private final DeviceProgress progress = new DeviceProgress();
     private boolean closed;
 
-    private DeviceThread(DeviceSettings settings) {
-        this.queue = new ArrayBlockingQueue<>(settings.queueCapacity());
+    private DeviceThread(int queueCapacity) {
+        this.queue = new ArrayBlockingQueue<>(queueCapacity);
         this.thread = new Thread(this::loop, "steel-device");
         this.thread.setDaemon(true);
     }
 
     /** Starts the thread, loads libtorch on it and waits for that; fails where libtorch cannot be loaded. */
     public static DeviceThread start(DeviceSettings settings) {
-        DeviceThread device = new DeviceThread(settings);
-        device.thread.start();
+        DeviceThread device = startWithoutLibtorch(settings.queueCapacity());
         try {
             device.call("load libtorch", () -> configure(settings));
         } catch (RuntimeException | Error e) {
             device.close();
             throw e;
         }
+        return device;
+    }
+
+    /** Starts a thread for the CPU decoder, which saves libtorch's memory and start-up time. */
+    public static DeviceThread startWithoutLibtorch(int queueCapacity) {
+        DeviceThread device = new DeviceThread(queueCapacity);
+        device.thread.start();
         return device;
     }
 

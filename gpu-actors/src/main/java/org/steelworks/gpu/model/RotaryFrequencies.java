@@ -6,11 +6,11 @@ import org.steelworks.core.spec.RopeSpec;
  * The angle by which each pair of a head turns from one position to the next. The formulas and their roundings to fp32 are
  * those of {@code modeling_rope_utils.py} in transformers. Pure, and equal on every machine.
  */
-final class RotaryFrequencies {
+public final class RotaryFrequencies {
     private RotaryFrequencies() {}
 
     /** One frequency for each of the {@code headSize / 2} pairs. */
-    static float[] of(RopeSpec rope, int headSize) {
+    public static float[] of(RopeSpec rope, int headSize) {
         float factor = (float) rope.factor();
         float[] frequencies = new float[headSize / 2];
         for (int pair = 0; pair < frequencies.length; pair++) {

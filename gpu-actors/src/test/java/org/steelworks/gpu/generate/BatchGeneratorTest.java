@@ -3,6 +3,7 @@ package org.steelworks.gpu.generate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,6 +20,8 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.VectorModel;
 
 class BatchGeneratorTest {
     private static final int ROWS = 4;
@@ -95,7 +98,7 @@ class BatchGeneratorTest {
         return new Generator.Request(5 + 3 * number, sampling, Set.of(), 2, promptAlternatives);
     }
 
-    private static List<Heard> write(BatchGenerator generator, int promptAlternatives, int... numbers) {
+    private static List<Heard> write(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
         List<int[]> prompts = prompts();
         List<Heard> heard = new ArrayList<>();
         for (int number : numbers) {
@@ -123,7 +126,7 @@ class BatchGeneratorTest {
         with(variant, (decoder, weights) -> {
             List<List<String>> alone = new ArrayList<>();
             for (int number = 0; number < prompts().size(); number++) {
-                try (BatchGenerator generator = new BatchGenerator(decoder, weights, ROWS, 0)) {
+                try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), ROWS)) {
                     Heard heard = write(generator, 1, number).get(0);
                     assertThat(heard.failure).isNull();
                     assertThat(heard.end).isEqualTo(Completion.End.LENGTH);
@@ -132,7 +135,7 @@ class BatchGeneratorTest {
                 }
             }
             // another order, and finished texts are remembered: what the second round reads was read before
-            try (BatchGenerator generator = new BatchGenerator(decoder, weights, ROWS, ENOUGH)) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, ENOUGH), ROWS)) {
                 int[] order = {6, 2, 5, 4, 0, 7, 3, 1};
                 for (int round = 0; round < 2; round++) {
                     List<Heard> together = write(generator, 1, order);
@@ -144,11 +147,36 @@ class BatchGeneratorTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 1})
+    void theCpuDecodersBitsDependNeitherOnNeighboursNorOnRowsThreadsOrCachedPrefixes(int scored) throws IOException {
+        PackedWeights weights = new PackedWeights(TinyModels.table("raw_raw_gqa2"), false);
+        weights.fill(PackedWeights.Source.of(TinyModels.weights("raw_raw_gqa2")));
+        try (VectorModel one = new VectorModel(weights, 1);
+                VectorModel three = new VectorModel(weights, 3)) {
+            List<Heard> alone = IntStream.range(0, prompts().size())
+                    .mapToObj(number -> write(new BatchGenerator<>(new VectorDecoder(one, 0), 1), scored, number)
+                            .get(0))
+                    .toList();
+            BatchGenerator<?> generator = new BatchGenerator<>(new VectorDecoder(three, ENOUGH), 5);
+            int[] order = {6, 2, 5, 5, 4, 0, 7, 3, 1, 7};
+            for (int round = 0; round < 2; round++) {
+                List<Heard> together = write(generator, scored, order);
+                for (int i = 0; i < order.length; i++) {
+                    assertThat(together.get(i).ids).hasSize(5 + 3 * order[i]);
+                    assertThat(together.get(i).prompt)
+                            .hasSize(scored < 0 ? 0 : prompts().get(order[i]).length - 1);
+                    assertThat(together.get(i).bits).isEqualTo(alone.get(order[i]).bits);
+                }
+            }
+        }
+    }
+
     @Test
     void scoresOfAPromptAreThoseOfOnePass() {
         with("raw_raw_gqa2", (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
-            try (BatchGenerator generator = new BatchGenerator(decoder, weights, ROWS, ENOUGH)) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, ENOUGH), ROWS)) {
                 List<Heard> heard = write(generator, 1, 5, 4);
                 for (int i = 0; i < heard.size(); i++) {
                     int[] prompt = prompts().get(5 - i);
@@ -173,19 +201,20 @@ class BatchGeneratorTest {
             SequenceScores whole = new SequenceScores(decoder, weights);
             List<float[]> alone = new ArrayList<>();
             for (int[] prompt : prompts()) {
-                try (PromptLogits logits = new PromptLogits(decoder, weights)) {
-                    alone.add(logits.next(prompt, () -> false));
-                }
+                alone.add(new TorchDecoder(decoder, weights, 0)
+                        .read(prompt, -1, () -> false)
+                        .logits());
                 float[] expected = whole.nextTokenLogits(prompt, () -> false);
                 for (int id = 0; id < expected.length; id++) {
                     assertThat((double) alone.get(alone.size() - 1)[id]).isCloseTo(expected[id], within(1e-4));
                 }
             }
-            try (PromptLogits logits = new PromptLogits(decoder, weights)) {
-                for (int number : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
-                    assertThat(logits.next(prompts().get(number), () -> false)).isEqualTo(alone.get(number));
-                }
+            TorchDecoder cached = new TorchDecoder(decoder, weights, ENOUGH);
+            for (int number : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
+                assertThat(cached.read(prompts().get(number), -1, () -> false).logits())
+                        .isEqualTo(alone.get(number));
             }
+            cached.clear();
         });
     }
 
@@ -193,7 +222,7 @@ class BatchGeneratorTest {
     void aShortTextDoesNotWaitForLongOnes() {
         with("raw_raw", (decoder, weights) -> {
             List<Integer> finished = new ArrayList<>();
-            try (BatchGenerator generator = new BatchGenerator(decoder, weights, 2, 0)) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
                 for (int number = 0; number < 6; number++) {
                     int length = number == 5 ? 4 : 100;
                     int name = number;
@@ -224,7 +253,7 @@ class BatchGeneratorTest {
     @Test
     void whoGoesLeavesTheOthersAlone() {
         with("raw_raw", (decoder, weights) -> {
-            try (BatchGenerator generator = new BatchGenerator(decoder, weights, 2, 0)) {
+            try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
                 Heard leaving = new Heard();
                 Heard staying = new Heard();
                 Generator.Request request = new Generator.Request(20, Sampling.GREEDY, Set.of());
@@ -259,7 +288,7 @@ class BatchGeneratorTest {
     }
 
     private static int[] write(SteelDecoder decoder, DeviceVectors weights, Adjustments adjustments) {
-        return new Generator(decoder, weights)
+        return new Generator(new TorchDecoder(decoder, weights, 0))
                 .generate(
                         new int[] {5, 17, 17},
                         new Generator.Request(12, new Sampling(0, 0, 1, 1, 0, adjustments), Set.of()),

@@ -55,7 +55,7 @@ class GenerationGoldenTest {
                 for (int i = 0; i < prompts.size(); i++) {
                     int[] prompt = ids("prompt." + i);
                     JsonNode expected = prompts.get(i);
-                    checkCached(new Generator(decoder, weights), prompt, expected);
+                    checkCached(new Generator(new TorchDecoder(decoder, weights, 0)), prompt, expected);
                     checkWhole(new SequenceScores(decoder, weights), prompt, expected);
                 }
             }

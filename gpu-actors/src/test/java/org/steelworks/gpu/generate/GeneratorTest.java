@@ -66,7 +66,7 @@ class GeneratorTest {
 
     private void checkGreedy(Placement placement, String variant) {
         with(placement, variant, (decoder, weights) -> {
-            Generator generator = new Generator(decoder, weights);
+            Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             for (int i = 0; i < greedy.get(variant).size(); i++) {
                 JsonNode expected = greedy.get(variant).get(i);
                 Completion all = generator.generate(
@@ -116,7 +116,7 @@ class GeneratorTest {
     void aStopTokenEndsTheCompletionAndStaysInIt() {
         with("raw_raw", (decoder, weights) -> {
             int[] expected = GoldenFiles.ints(greedy.get("raw_raw").get(0).get("greedy_kv_cache"));
-            Completion stopped = new Generator(decoder, weights)
+            Completion stopped = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
                             prompt(0),
                             new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of(expected[3], 7)),
@@ -130,7 +130,7 @@ class GeneratorTest {
     @Test
     void drawsRepeatForASeedAndDifferForAnother() {
         with("raw_raw", (decoder, weights) -> {
-            Generator generator = new Generator(decoder, weights);
+            Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             List<int[]> completions = new ArrayList<>();
             for (long seed : new long[] {1, 1, 2}) {
                 completions.add(generator
@@ -150,7 +150,7 @@ class GeneratorTest {
     void theLongestSequenceIsNotPassed() {
         with("raw_raw", (decoder, weights) -> {
             int[] prompt = new int[decoder.table().spec().maxPositions() - 2];
-            Completion completion = new Generator(decoder, weights)
+            Completion completion = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
                             prompt,
                             new Generator.Request(10, Sampling.GREEDY, Set.of()),
@@ -158,7 +158,7 @@ class GeneratorTest {
                             () -> false);
             assertThat(completion.tokens()).hasSize(3);
             assertThat(completion.end()).isEqualTo(Completion.End.MAX_POSITIONS);
-            assertThatThrownBy(() -> new Generator(decoder, weights)
+            assertThatThrownBy(() -> new Generator(new TorchDecoder(decoder, weights, 0))
                             .generate(
                                     new int[257],
                                     new Generator.Request(1, Sampling.GREEDY, Set.of()),
@@ -172,7 +172,7 @@ class GeneratorTest {
     void aListenerHearsTokensAtOnceAndMayEndIt() {
         with("raw_raw", (decoder, weights) -> {
             List<Integer> heard = new ArrayList<>();
-            Completion completion = new Generator(decoder, weights)
+            Completion completion = new Generator(new TorchDecoder(decoder, weights, 0))
                     .generate(
                             prompt(0),
                             new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of()),
@@ -219,7 +219,7 @@ class GeneratorTest {
                             new SteelDecoder(library, TinyModels.table("raw_raw"), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights("raw_raw"))) {
                 long open = library.memory().openTensors();
-                new Generator(decoder, weights)
+                new Generator(new TorchDecoder(decoder, weights, 0))
                         .generate(
                                 prompt(2),
                                 new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of()),

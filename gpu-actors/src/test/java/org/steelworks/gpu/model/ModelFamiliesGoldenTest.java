@@ -3,6 +3,8 @@ package org.steelworks.gpu.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +33,9 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.PagedCache;
+import org.steelworks.gpu.vector.VectorModel;
 
 /**
  * Logits and gradients of small models of every family against transformers; {@code tools/make_family_cases.py} writes the
@@ -112,6 +117,7 @@ class ModelFamiliesGoldenTest {
                 decoder.logits(MicroBatch.of(longs, longs, ROWS), bound, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
                 checkCached(decoder, bound);
+                checkCpuDecoder(weights);
                 FlatVectors plain = gradient(decoder, weights, ROWS, 0);
                 checkGradient("gradient", plain);
                 checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
@@ -178,6 +184,28 @@ class ModelFamiliesGoldenTest {
                     "logits of a step's second row",
                     Arrays.copyOfRange(floats(three), vocabulary, 2 * vocabulary),
                     LENGTH + 7);
+        }
+
+        /** The first sequence in two parts, the second of them beside the other sequence. */
+        private void checkCpuDecoder(FlatVectors weights) {
+            PackedWeights packed = new PackedWeights(table, false);
+            try {
+                packed.fill(PackedWeights.Source.of(weights));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            try (VectorModel model = new VectorModel(packed, 2)) {
+                PagedCache first = new PagedCache(table.spec());
+                model.read(List.of(new VectorModel.Part(first, Arrays.copyOf(ids, 5))), () -> false);
+                model.logits(0, 5, (logits, row) -> checkLogits("CPU decoder", logits, row));
+                model.read(
+                        List.of(
+                                new VectorModel.Part(first, Arrays.copyOfRange(ids, 5, LENGTH)),
+                                new VectorModel.Part(
+                                        new PagedCache(table.spec()), Arrays.copyOfRange(ids, LENGTH, 2 * LENGTH))),
+                        () -> false);
+                model.logits(0, 2 * LENGTH - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));
+            }
         }
 
         private void checkLogits(String what, float[] found, int firstPosition) {

@@ -1,13 +1,14 @@
 package org.steelworks.ops.serve;
 
-import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.eval.inference.LanguageModel;
-import org.steelworks.eval.inference.SharedGenerator;
+import org.steelworks.eval.inference.ModelSize;
 
 /** How much memory the KV caches of a served model get, and the context length that follows. Pure. */
 final class CacheRule {
     /** A model that has no room for this many positions is not served. */
     private static final int MIN_CONTEXT = 1024;
+
+    /** A shortened context is a multiple of this. */
+    private static final int PAGE = 64;
 
     private CacheRule() {}
 
@@ -17,19 +18,17 @@ final class CacheRule {
      *
      * @param memory bytes of the whole server
      */
-    static long bytes(ModelSpec spec, int slots, long memory) {
-        long full = SharedGenerator.textBytes(spec);
+    static long bytes(ModelSize size, int slots, long memory) {
+        int longest = size.spec().maxPositions();
+        long full = size.cacheBytes(longest);
         long wanted = Math.max(full, Math.min(2L * slots * full, memory / 4));
-        long left = (memory - LanguageModel.weightBytes(spec)) / 3 * 2;
-        return Math.max(Math.min(wanted, left), Math.min(full, MIN_CONTEXT * positionBytes(spec)));
+        long left = (memory - size.weightBytes()) / 3 * 2;
+        return Math.max(Math.min(wanted, left), size.cacheBytes(Math.min(longest, MIN_CONTEXT)));
     }
 
     /** The longest sequence for which {@code bytes} have room. */
-    static int context(ModelSpec spec, long bytes) {
-        return (int) Math.min(spec.maxPositions(), bytes / positionBytes(spec));
-    }
-
-    private static long positionBytes(ModelSpec spec) {
-        return SharedGenerator.textBytes(spec) / spec.maxPositions();
+    static int context(ModelSize size, long bytes) {
+        int longest = size.spec().maxPositions();
+        return bytes >= size.cacheBytes(longest) ? longest : (int) (bytes / size.cacheBytes(PAGE) * PAGE);
     }
 }

@@ -15,9 +15,8 @@ import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
 
 /**
@@ -177,8 +176,8 @@ final class ModelRegistry implements AutoCloseable {
         try {
             shelf.step = newestStep(place);
             long[] need = new long[1];
-            ServedModel model = ServedModel.load(place.path, place.tokenizer, settings.device, this::limits, spec -> {
-                need[0] = LanguageModel.weightBytes(spec) + textBytes(limits(spec));
+            ServedModel model = ServedModel.load(place.path, place.tokenizer, settings.device, this::limits, size -> {
+                need[0] = size.weightBytes() + textBytes(limits(size));
                 makeRoom(place.name, need[0]);
             });
             synchronized (this) {
@@ -208,8 +207,8 @@ final class ModelRegistry implements AutoCloseable {
         return limits.memory() + limits.remembered();
     }
 
-    private SharedGenerator.Limits limits(ModelSpec spec) {
-        long texts = CacheRule.bytes(spec, settings.slots, settings.memory);
+    private SharedGenerator.Limits limits(ModelSize size) {
+        long texts = CacheRule.bytes(size, settings.slots, settings.memory);
         return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
     }
 

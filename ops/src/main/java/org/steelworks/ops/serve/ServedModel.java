@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.text.chat.ChatMessage;
@@ -63,20 +63,20 @@ final class ServedModel implements AutoCloseable {
             Path path,
             Path tokenizer,
             ModelDevice device,
-            Function<ModelSpec, SharedGenerator.Limits> limits,
-            Consumer<ModelSpec> room)
+            Function<ModelSize, SharedGenerator.Limits> limits,
+            Consumer<ModelSize> room)
             throws IOException {
         LanguageModel model = LanguageModel.load(path, tokenizer, device, room);
         try {
             model.tokenizer();
-            SharedGenerator.Limits chosen = limits.apply(model.spec());
+            SharedGenerator.Limits chosen = limits.apply(model.size());
             SharedGenerator generator = model.share(chosen);
             try {
                 return new ServedModel(
                         model,
                         generator,
                         GenerationDefaults.of(path),
-                        CacheRule.context(model.spec(), chosen.memory()));
+                        CacheRule.context(model.size(), chosen.memory()));
             } catch (IOException | RuntimeException e) {
                 generator.close();
                 throw e;

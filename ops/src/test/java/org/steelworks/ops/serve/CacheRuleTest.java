@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelSize;
 
 class CacheRuleTest {
     private static final long GIB = 1L << 30;
@@ -18,18 +19,20 @@ class CacheRuleTest {
             """,
             "config.json");
 
+    private final ModelSize size = ModelSize.of(spec, false, ModelDevice.cpu(1));
+
     @Test
     void shouldServeTheWholeContextWhereItFits() {
-        assertThat(CacheRule.bytes(spec, 8, 24 * GIB)).isEqualTo(8 * GIB);
-        assertThat(CacheRule.context(spec, 8 * GIB)).isEqualTo(131_072);
+        assertThat(CacheRule.bytes(size, 8, 24 * GIB)).isEqualTo(8 * GIB);
+        assertThat(CacheRule.context(size, 8 * GIB)).isEqualTo(131_072);
     }
 
     @Test
     void shouldShortenTheContextWhereMemoryIsShort() {
-        long bytes = CacheRule.bytes(spec, 8, 8 * GIB);
+        long bytes = CacheRule.bytes(size, 8, 8 * GIB);
 
-        assertThat(LanguageModel.weightBytes(spec) + bytes + bytes / 2).isLessThanOrEqualTo(8 * GIB);
-        assertThat(CacheRule.context(spec, bytes)).isBetween(37_000, 37_200);
-        assertThat(CacheRule.context(spec, CacheRule.bytes(spec, 8, 4 * GIB))).isEqualTo(1024);
+        assertThat(size.weightBytes() + bytes + bytes / 2).isLessThanOrEqualTo(8 * GIB);
+        assertThat(CacheRule.context(size, bytes)).isBetween(37_000, 37_200);
+        assertThat(CacheRule.context(size, CacheRule.bytes(size, 8, 4 * GIB))).isEqualTo(1024);
     }
 }

@@ -20,7 +20,22 @@ final class InferenceOptions {
                             + " meant for GPUs, and is slower on CPUs without bf16 instructions.")
     private String precision = TrainSpec.Precision.FP32.key();
 
+    @Option(
+            names = "--quantize",
+            paramLabel = "TYPE",
+            description =
+                    "int8: round the weights to 8 bits when they are loaded. That is faster on a CPU and takes less"
+                            + " memory, but changes the answers slightly.")
+    private String quantize;
+
     ModelDevice chosen() {
+        if (quantize != null && !quantize.equals("int8")) {
+            throw new CommandFailure(CommandFailure.USAGE, "--quantize " + quantize + ": the only type is int8");
+        }
+        return quantize == null ? exact() : exact().quantized();
+    }
+
+    private ModelDevice exact() {
         return device.chosen(Arrays.stream(TrainSpec.Precision.values())
                 .filter(known -> known.key().equals(precision))
                 .findFirst()

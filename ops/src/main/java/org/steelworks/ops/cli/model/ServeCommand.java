@@ -94,8 +94,7 @@ public final class ServeCommand implements Callable<Integer> {
     @Option(
             names = "--slots",
             paramLabel = "N",
-            description = "Maximum batch size for continuous batching (default: ${DEFAULT-VALUE}). Responses are"
-                    + " reproducible byte for byte with the same N.")
+            description = "Maximum batch size for continuous batching (default: ${DEFAULT-VALUE}).")
     private int slots = 4;
 
     @Option(
@@ -188,6 +187,7 @@ public final class ServeCommand implements Callable<Integer> {
                     / 3
                     * 2;
         }
-        return ServeSystemSettings.bytes(memory);
+        // weights and KV caches of the CPU decoder are on the heap
+        return Math.min(ServeSystemSettings.bytes(memory), Runtime.getRuntime().maxMemory());
     }
 }

@@ -16,9 +16,8 @@ import org.steelworks.ops.jobs.machine.WorkerJvm;
 /** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
 final class EvalProcess {
     /** All prompts of an exam, besides the tensors, which live outside. */
-    private static final int HEAP_MB = 1024;
-
     private final Process process;
+
     private final OutputStream orders;
 
     private EvalProcess(Process process) {
@@ -38,7 +37,10 @@ final class EvalProcess {
             EvalMain.Begin begin, int slot, boolean confined, Path log, Consumer<String> heard, Consumer<String> ended)
             throws IOException {
         List<String> command = WorkerJvm.command(
-                HEAP_MB, WorkerJvm.machineMb(), List.of("-Dsteel.log.level=WARN"), EvalMain.class.getName());
+                WorkerJvm.modelHeapMb(),
+                WorkerJvm.machineMb(),
+                List.of("-Dsteel.log.level=WARN"),
+                EvalMain.class.getName());
         Files.createDirectories(log.getParent());
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(WorkerJvm.environment(begin.run().cluster().threadsPerWorker()));

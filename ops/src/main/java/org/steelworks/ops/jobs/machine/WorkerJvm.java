@@ -33,6 +33,8 @@ public final class WorkerJvm {
         arguments.add("-Xmn" + YOUNG_MB + "m");
         arguments.add("-XX:MaxDirectMemorySize=" + directMb + "m");
         arguments.add("-XX:+UseSerialGC");
+        // the CPU decoder's weights may be most of the heap, so it grows in small steps
+        arguments.add("-XX:MinHeapFreeRatio=10");
         arguments.addAll(sharedClasses());
         arguments.add("-Djava.net.preferIPv4Stack=true");
         arguments.addAll(jvmFlags);
@@ -45,7 +47,7 @@ public final class WorkerJvm {
     /** Flags that let libraries use JDK internals and native code without warnings. The launcher has the same. */
     public static List<String> access() {
         List<String> flags = new ArrayList<>();
-        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
+        for (String opened : List.of("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")) {
             flags.add("--add-opens");
             flags.add("java.base/" + opened + "=ALL-UNNAMED");
         }
@@ -65,6 +67,14 @@ public final class WorkerJvm {
                         "-XX:SharedArchiveFile=" + archive,
                         Runtime.version().feature() >= 25 ? "-Xlog:cds*=off,aot*=off" : "-Xlog:cds*=off",
                         "-D" + CLASSES + "=" + archive);
+    }
+
+    /**
+     * The heap limit of a process that may pack a model for the CPU decoder. Only what it uses takes memory. The JVM needs another
+     * class archive above 32 GiB.
+     */
+    public static int modelHeapMb() {
+        return (int) Math.min(30 << 10, Math.max(512, machineMb() * 3 / 4));
     }
 
     /** Memory of the machine, which its workers share: a JVM only needs a bound that no real run reaches. */

@@ -9,6 +9,7 @@ import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -80,7 +81,8 @@ final class GenerationProbe {
     private static double write(
             SteelDecoder decoder, DeviceVectors weights, ObjectiveSpec.Grpo grpo, int[] prompt, int tokens) {
         long beganNs = System.nanoTime();
-        try (BatchGenerator generator = new BatchGenerator(decoder, weights, grpo.completions(), 0)) {
+        try (BatchGenerator<?> generator =
+                new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), grpo.completions())) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
             for (int answer = 0; answer < grpo.completions(); answer++) {
                 generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NOBODY, () -> false);

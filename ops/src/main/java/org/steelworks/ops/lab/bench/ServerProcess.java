@@ -13,7 +13,6 @@ import org.steelworks.ops.jobs.machine.WorkerJvm;
 
 /** {@code steel serve} in a process of its own, on a free port of this machine. It ends with {@link #close}, and with this process. */
 final class ServerProcess implements AutoCloseable {
-    private static final int HEAP_MB = 512;
     private static final long END_SECONDS = 10;
     private static final String ADDRESS = "API ";
 
@@ -37,8 +36,8 @@ final class ServerProcess implements AutoCloseable {
     /** Starts it and waits until it answers. */
     static ServerProcess start(Path model, int slots, int threads, Path folder) throws IOException {
         Path log = folder.resolve("serve-" + slots + ".log");
-        List<String> command = new ArrayList<>(
-                WorkerJvm.command(HEAP_MB, WorkerJvm.machineMb(), List.of(), "org.steelworks.ops.cli.SteelMain"));
+        List<String> command = new ArrayList<>(WorkerJvm.command(
+                WorkerJvm.modelHeapMb(), WorkerJvm.machineMb(), List.of(), "org.steelworks.ops.cli.SteelMain"));
         command.addAll(List.of("serve", model.toString(), "--host", "127.0.0.1", "--port", "0"));
         command.addAll(List.of("--slots", Integer.toString(slots), "--threads", Integer.toString(threads)));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());

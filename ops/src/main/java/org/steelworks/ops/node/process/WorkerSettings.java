@@ -30,8 +30,6 @@ public record WorkerSettings(
         long directMb,
         String mainClass,
         List<String> jvmFlags) {
-    /** Heap that is enough for a worker, whose tensors live outside it. */
-    public static final int HEAP_MB = 512;
     /** The worker's entry point. */
     public static final String MAIN_CLASS = "org.steelworks.ops.node.wiring.WorkerMain";
 

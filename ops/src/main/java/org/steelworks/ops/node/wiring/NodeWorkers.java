@@ -43,7 +43,7 @@ final class NodeWorkers {
                         .toList(),
                 node.jobs().copied(),
                 threads,
-                WorkerSettings.HEAP_MB,
+                WorkerJvm.modelHeapMb(),
                 WorkerJvm.machineMb(),
                 WorkerSettings.MAIN_CLASS,
                 flags);

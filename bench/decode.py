@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""Measures steel serve beside llama.cpp's server, with the same weights and the same requests.
+
+    python bench/decode.py --model FOLDER --gguf FILE [--int8] [--threads 1 2] [--pairs 3] [--steel ./steel]
+
+FILE must hold the weights of FOLDER in the same type, or in Q8_0 with --int8. Both servers stay loaded and take turns.
+Prints one line of JSON for each case, with median tokens per second and the median of the pairs' ratios.
+"""
+
+import argparse
+import json
+import random
+import re
+import statistics
+import subprocess
+import time
+import urllib.request
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+NEW_TOKENS = 24
+PREFILL = 512
+SEQUENCES = 8
+POSITIONS = (16, 1024)
+Ask = Callable[[dict[str, Any]], dict[str, Any]]
+
+
+def steel_server(url: str) -> Ask:
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+    def ask(request: dict[str, Any]) -> dict[str, Any]:
+        with direct.open(url + "/v1/completions", json.dumps(request).encode()) as response:
+            answer: dict[str, Any] = json.load(response)
+            return answer
+
+    return ask
+
+
+def llama_server(gguf: str, threads: int) -> Ask:
+    import xllamacpp
+
+    params = xllamacpp.CommonParams()
+    params.model.path = gguf
+    params.port = 0
+    params.verbosity = 0
+    params.n_parallel = SEQUENCES
+    params.n_ctx = SEQUENCES * (max(POSITIONS) + 256)
+    params.cpuparams.n_threads = params.cpuparams_batch.n_threads = threads
+    server = xllamacpp.Server(params)
+    return lambda request: dict(server.handle_completions(request))
+
+
+def seconds(ask: Ask, prompts: list[list[int]], tokens: int, ends: list[int]) -> float:
+    def one(prompt: list[int]) -> None:
+        bias = {str(end): -100 for end in ends}
+        answer = ask({"prompt": prompt, "max_tokens": tokens, "temperature": 0, "logit_bias": bias})
+        assert answer["usage"]["completion_tokens"] == tokens, answer
+
+    with ThreadPoolExecutor(len(prompts)) as clients:
+        began = time.perf_counter()
+        list(clients.map(one, prompts))
+        return time.perf_counter() - began
+
+
+def report(case: dict[str, Any], pairs: list[list[float]]) -> None:
+    ours, theirs = (round(statistics.median(side), 1) for side in zip(*pairs, strict=True))
+    ratio = round(statistics.median(one / other for one, other in pairs), 2)
+    print(json.dumps(case | {"steel": ours, "llama.cpp": theirs, "ratio": ratio}), flush=True)
+
+
+def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
+    config = json.loads(Path(a.model, "config.json").read_text(encoding="utf-8"))
+    ends = sorted({0, config["eos_token_id"]})
+    draw = random.Random(1)
+
+    def prompt(length: int) -> list[int]:
+        return [draw.randrange(100, config["vocab_size"] - 1000) for _ in range(length)]
+
+    def decode(ask: Ask, prompts: list[list[int]]) -> float:
+        """The prompts are in the prefix cache, so a request for one token measures everything but decoding."""
+        first = seconds(ask, prompts, 1, ends)
+        return len(prompts) * NEW_TOKENS / (seconds(ask, prompts, 1 + NEW_TOKENS, ends) - first)
+
+    for positions in a.positions:
+        prompts = [prompt(positions) for _ in range(SEQUENCES)]
+        for ask in servers:
+            seconds(ask, prompts, 8, ends)
+        for count in (SEQUENCES, 1):
+            pairs = [[decode(ask, prompts[:count]) for ask in servers] for _ in range(a.pairs)]
+            report({"threads": threads, "case": "decode", "sequences": count, "positions": positions}, pairs)
+    pairs = [[PREFILL / seconds(ask, [prompt(PREFILL)], 1, ends) for ask in servers] for _ in range(a.pairs)]
+    report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
+    parser.add_argument("--model", required=True)
+    parser.add_argument("--gguf", required=True)
+    parser.add_argument("--int8", action="store_true")
+    parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
+    parser.add_argument("--positions", type=int, nargs="+", default=POSITIONS)
+    parser.add_argument("--pairs", type=int, default=3)
+    a = parser.parse_args()
+    for threads in a.threads:
+        serve = [a.steel, "serve", a.model, "--port=0", f"--slots={SEQUENCES}", f"--threads={threads}"]
+        with subprocess.Popen(serve + ["--quantize=int8"] * a.int8, stdout=subprocess.PIPE, text=True) as server:
+            try:
+                url = next(line.split()[1] for line in server.stdout or [] if line.startswith("Chat"))
+                compare([steel_server(url), llama_server(a.gguf, threads)], a, threads)
+                status = Path(f"/proc/{server.pid}/status").read_text(encoding="utf-8")
+                peak = int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) >> 10
+                print(json.dumps({"threads": threads, "case": "memory", "steel_peak_mib": peak}), flush=True)
+            finally:
+                server.terminate()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,126 @@
+package org.steelworks.gpu.generate;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.vector.PagedCache;
+import org.steelworks.gpu.vector.VectorModel;
+
+/** Generation with the CPU decoder. Any prefix of any sequence can be reused, because no bit depends on how tokens are grouped. */
+public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
+    /** Tokens of a prompt between two steps of the other sequences. */
+    private static final int CHUNK = 128;
+
+    /** A prompt, and what has been computed of it and after it. */
+    public static final class Sequence {
+        private final int[] prompt;
+        private final int scored;
+        private final PagedCache cache;
+        /** Of tokens 1, 2 and so on. */
+        private final List<TopLogProbs> scores = new ArrayList<>();
+        /** After the prompt; null until it is read. */
+        private float[] logits;
+
+        private Sequence(int[] prompt, int scored, PagedCache cache) {
+            this.prompt = prompt;
+            this.scored = scored;
+            this.cache = cache;
+        }
+
+        /** Positions that it can take from another sequence. The last one that they share is computed again for its logits. */
+        private int sharedWith(Sequence other) {
+            if (other.scored < scored) {
+                return 0;
+            }
+            if (other.logits != null && Arrays.equals(prompt, other.prompt)) {
+                return prompt.length;
+            }
+            int common = other.cache.common(prompt);
+            return scored < 0 ? Math.min(common, prompt.length - 1) : Math.min(common - 1, other.scores.size());
+        }
+    }
+
+    private final VectorModel model;
+    private final PrefixCache<Sequence> finished;
+
+    /** @param remembered bytes of finished sequences that are kept for prompts that begin like them */
+    public VectorDecoder(VectorModel model, long remembered) {
+        this.model = model;
+        this.finished = new PrefixCache<>(remembered, sequence -> {});
+    }
+
+    @Override
+    public ModelSpec spec() {
+        return model.spec();
+    }
+
+    @Override
+    public Sequence open(int[] prompt, int capacity, int scored) {
+        return new Sequence(prompt, scored, new PagedCache(model.spec()));
+    }
+
+    @Override
+    public Prefilled prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
+        takePrefix(sequence, others);
+        int[] prompt = sequence.prompt;
+        int from = sequence.cache.length();
+        int rows = Math.min(prompt.length - from, CHUNK);
+        if (rows > 0) {
+            model.read(
+                    List.of(new VectorModel.Part(sequence.cache, Arrays.copyOfRange(prompt, from, from + rows))),
+                    cancelled);
+            int first = sequence.scored < 0 ? prompt.length - 1 - from : 0;
+            model.logits(first, rows, (logits, row) -> {
+                if (from + row + 1 == prompt.length) {
+                    sequence.logits = logits;
+                } else {
+                    sequence.scores.add(TopLogProbs.of(logits, prompt[from + row + 1], sequence.scored));
+                }
+            });
+        }
+        return new Prefilled(rows, sequence.logits == null ? null : sequence.logits.clone(), sequence.scores);
+    }
+
+    private void takePrefix(Sequence sequence, Collection<Sequence> others) {
+        Sequence alike = finished.longest(others, sequence::sharedWith, sequence.cache.length());
+        if (alike == null) {
+            return;
+        }
+        int positions = sequence.sharedWith(alike);
+        sequence.cache.take(alike.cache, positions);
+        sequence.logits = positions == sequence.prompt.length ? alike.logits : null;
+        sequence.scores.clear();
+        if (sequence.scored >= 0) {
+            alike.scores.stream().limit(positions).forEach(score -> sequence.scores.add(score.first(sequence.scored)));
+        }
+    }
+
+    @Override
+    public List<float[]> step(List<Sequence> sequences, int[] ids, int rows) {
+        List<VectorModel.Part> parts = IntStream.range(0, ids.length)
+                .mapToObj(i -> new VectorModel.Part(sequences.get(i).cache, new int[] {ids[i]}))
+                .toList();
+        model.read(parts, () -> false);
+        List<float[]> all = new ArrayList<>();
+        model.logits(0, ids.length, (logits, row) -> all.add(logits));
+        return all;
+    }
+
+    @Override
+    public void finish(Sequence sequence) {
+        long logits = (long) spec().vocabSize() * Float.BYTES;
+        finished.keep(sequence, PagedCache.bytes(spec(), sequence.cache.length()) + logits);
+    }
+
+    @Override
+    public void discard(Sequence sequence) {}
+
+    @Override
+    public void clear() {
+        finished.clear();
+    }
+}

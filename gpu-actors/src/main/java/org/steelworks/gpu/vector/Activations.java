@@ -1,0 +1,47 @@
+package org.steelworks.gpu.vector;
+
+/** Rows of numbers that a pass reuses. A row is padded to whole panels. */
+final class Activations {
+    final int width;
+    final int stride;
+    float[] values = {};
+
+    Activations(long width) {
+        this.width = Math.toIntExact(width);
+        this.stride = PackedMatrix.padded(this.width);
+    }
+
+    /** Makes room. The values are undefined afterwards. */
+    void reserve(int rows) {
+        if (values.length < rows * stride) {
+            values = new float[rows * stride];
+        }
+    }
+
+    /** @param bias null for none */
+    void addBias(int row, float[] bias) {
+        for (int i = 0; bias != null && i < width; i++) {
+            values[row * stride + i] += bias[i];
+        }
+    }
+
+    void add(int row, Activations other) {
+        float[] sums = values;
+        float[] more = other.values;
+        for (int i = row * stride; i < row * stride + width; i++) {
+            sums[i] += more[i];
+        }
+    }
+
+    /** RMSNorm of {@code gain.length} numbers. The two ranges may be the same. */
+    static void norm(float[] from, int at, float[] gain, double epsilon, float[] into, int to) {
+        double squares = 0;
+        for (int i = 0; i < gain.length; i++) {
+            squares += (double) from[at + i] * from[at + i];
+        }
+        float factor = (float) (1 / Math.sqrt(squares / gain.length + epsilon));
+        for (int i = 0; i < gain.length; i++) {
+            into[to + i] = from[at + i] * factor * gain[i];
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.gpu.vector;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.steelworks.core.io.Daemons;
+
+/**
+ * Shares tasks between the caller and some helper threads. A token needs hundreds of short rounds, so helpers spin between them, and
+ * sleep only after a pause. One caller at a time.
+ */
+final class ComputeThreads implements AutoCloseable {
+    private static final long SPIN_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final int SPINS_PER_YIELD = 256;
+
+    /** One task. */
+    interface Task {
+        /** @param thread from 0; no two tasks run with the same number at once */
+        void run(int index, int thread);
+    }
+
+    private static final class Round {
+        private final Task task;
+        private final int count;
+        private final AtomicInteger next = new AtomicInteger();
+        private final AtomicInteger done = new AtomicInteger();
+        private volatile Throwable failure;
+
+        Round(Task task, int count) {
+            this.task = task;
+            this.count = count;
+        }
+
+        boolean isOpen() {
+            return next.get() < count;
+        }
+
+        void work(int thread) {
+            for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {
+                try {
+                    task.run(index, thread);
+                } catch (RuntimeException | Error e) {
+                    failure = e;
+                }
+                done.incrementAndGet();
+            }
+        }
+    }
+
+    private final List<Thread> helpers = new ArrayList<>();
+    private final AtomicInteger sleeping = new AtomicInteger();
+    private volatile Round round = new Round(null, 0);
+    private volatile boolean closed;
+
+    ComputeThreads(int threads) {
+        for (int i = 1; i < threads; i++) {
+            int number = i;
+            helpers.add(Daemons.named("steel-device-vector").newThread(() -> help(number)));
+        }
+        helpers.forEach(Thread::start);
+    }
+
+    int count() {
+        return helpers.size() + 1;
+    }
+
+    /** Returns when all tasks are done. */
+    void run(int count, Task task) {
+        Round mine = new Round(task, count);
+        if (count > 1) {
+            round = mine;
+            if (sleeping.get() > 0) {
+                helpers.forEach(LockSupport::unpark);
+            }
+        }
+        mine.work(0);
+        for (int spins = 1; mine.done.get() < count; spins++) {
+            pause(spins);
+        }
+        if (mine.failure instanceof RuntimeException e) {
+            throw e;
+        }
+        if (mine.failure instanceof Error e) {
+            throw e;
+        }
+    }
+
+    private void help(int thread) {
+        long workedNs = System.nanoTime();
+        for (int spins = 1; !closed; spins++) {
+            Round current = round;
+            if (current.isOpen()) {
+                current.work(thread);
+                workedNs = System.nanoTime();
+            } else if (System.nanoTime() - workedNs < SPIN_NS) {
+                pause(spins);
+            } else {
+                sleeping.incrementAndGet();
+                if (!round.isOpen() && !closed) {
+                    LockSupport.park();
+                }
+                sleeping.decrementAndGet();
+                workedNs = System.nanoTime();
+            }
+        }
+    }
+
+    /** With more threads than cores, the thread that is waited for may need this core. */
+    @SuppressWarnings("ThreadPriorityCheck")
+    private static void pause(int spins) {
+        if (spins % SPINS_PER_YIELD == 0) {
+            Thread.yield();
+        } else {
+            Thread.onSpinWait();
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        helpers.forEach(LockSupport::unpark);
+    }
+}

@@ -1,0 +1,141 @@
+package org.steelworks.gpu.vector;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.constant.ConstantDescs;
+import java.lang.invoke.MethodHandles;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
+import java.util.function.IntUnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
+
+/**
+ * The fastest kernels that are ready. The Vector API is slower than a plain loop until the C2 compiler has compiled it. The scalar
+ * kernels therefore run first, while a background thread warms up the vector kernels. Both give the same bits. Any thread.
+ */
+public final class KernelChoice {
+    private static final Logger LOG = LoggerFactory.getLogger(KernelChoice.class);
+    private static final String MODULE = "jdk.incubator.vector";
+    /** A JVM that has not compiled a kernel after this many rounds of calls is not going to. */
+    private static final int MAX_ROUNDS = 4000;
+
+    private static final int CALLS_PER_ROUND = 100;
+    /** Rounds after which the compiler has certainly been asked, and needs the core more than further calls do. */
+    private static final int BUSY_ROUNDS = 200;
+
+    private static final ExecutorService WARMER = Executors.newSingleThreadExecutor(Daemons.named("steel-warm-up"));
+    private static final Map<WeightFormat, CompletableFuture<Kernels>> VECTOR = new ConcurrentHashMap<>();
+
+    private KernelChoice() {}
+
+    /** Whether this CPU multiplies and adds in one instruction. Without it, the kernels would be a thousand times slower. */
+    public static boolean hasFma() {
+        return isOn("UseFMA");
+    }
+
+    private static boolean isOn(String flag) {
+        return Boolean.parseBoolean(option(flag));
+    }
+
+    private static String option(String flag) {
+        return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .getVMOption(flag)
+                .getValue();
+    }
+
+    /** Never waits. The first call for a format starts its warm-up. */
+    static Kernels now(WeightFormat format) {
+        return vector(format).getNow(new ScalarKernels(format));
+    }
+
+    /** Waits for the warm-up, which takes about a second. */
+    static Kernels best(WeightFormat format) {
+        return vector(format).join();
+    }
+
+    private static CompletableFuture<Kernels> vector(WeightFormat format) {
+        return VECTOR.computeIfAbsent(format, key -> CompletableFuture.supplyAsync(() -> open(key), WARMER));
+    }
+
+    private static Kernels open(WeightFormat format) {
+        try {
+            if (isOn("TieredCompilation") && !option("TieredStopAtLevel").equals("4")) {
+                return new ScalarKernels(format);
+            }
+            Kernels kernels = define(format);
+            warmUp(kernels);
+            return kernels;
+        } catch (ReflectiveOperationException | IOException | LinkageError | RuntimeException e) {
+            LOG.warn(
+                    "generation uses slow scalar loops, because {} cannot be used ({}). Use a complete OpenJDK 17 or newer",
+                    MODULE,
+                    e.getMessage());
+            return new ScalarKernels(format);
+        }
+    }
+
+    /** The module is loaded here, because {@code --add-modules} prints a warning and slows the start of every command. */
+    private static Kernels define(WeightFormat format) throws ReflectiveOperationException, IOException {
+        Class.forName("jdk.internal.module.Modules")
+                .getMethod("loadModule", String.class)
+                .invoke(null, MODULE);
+        try (InputStream code = KernelChoice.class.getResourceAsStream("SimdKernels.class")) {
+            return (Kernels) MethodHandles.lookup()
+                    .defineHiddenClassWithClassData(code.readAllBytes(), format, true)
+                    .lookupClass()
+                    .getDeclaredConstructor()
+                    .newInstance();
+        }
+    }
+
+    /** The format for which a copy of {@code SimdKernels} was defined. */
+    static WeightFormat formatOf(MethodHandles.Lookup copy) {
+        try {
+            return MethodHandles.classData(copy, ConstantDescs.DEFAULT_NAME, WeightFormat.class);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("the vector kernels cannot read their weight format", e);
+        }
+    }
+
+    private static void warmUp(Kernels kernels) {
+        int[] panel = new int[64 * Kernels.PANEL];
+        float[] x = new float[4 * Kernels.PANEL];
+        float[] y = new float[4 * Kernels.PANEL];
+        IntUnaryOperator inputs = call -> call == 0 ? 64 : 1;
+        List<IntConsumer> cold = new ArrayList<>(List.of(
+                call -> kernels.tile(panel, 0, inputs.applyAsInt(call), x, 0, 64, 1 + call % 4, y, 0, 64),
+                call -> kernels.pair(panel, panel, 0, inputs.applyAsInt(call), x, 0, y, 0, 64),
+                call -> kernels.exp(x, 0, call == 0 ? 256 : 16, 0, 1, y, 0)));
+        for (int round = 0; !cold.isEmpty(); round++) {
+            if (round == MAX_ROUNDS) {
+                throw new IllegalStateException("the JIT compiler does not vectorize it on this CPU");
+            }
+            cold.removeIf(KernelChoice::isCompiled);
+            if (round > BUSY_ROUNDS) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+            }
+        }
+    }
+
+    /** Calls a kernel for a round. Compiled code keeps its vectors in registers, and all other code allocates them. */
+    private static boolean isCompiled(IntConsumer kernel) {
+        com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        for (int call = 0; call < CALLS_PER_ROUND; call++) {
+            kernel.accept(call);
+        }
+        return threads.getCurrentThreadAllocatedBytes() - before < CALLS_PER_ROUND;
+    }
+}

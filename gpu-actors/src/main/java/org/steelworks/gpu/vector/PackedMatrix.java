@@ -1,0 +1,153 @@
+package org.steelworks.gpu.vector;
+
+import java.io.IOException;
+import java.util.Arrays;
+
+/** A weight matrix in panels on the heap. Any thread may multiply with it, but not while it is filled. */
+final class PackedMatrix {
+    /** Rows of one task. Their inputs stay in the CPU's second-level cache. */
+    private static final int BLOCK_ROWS = 32;
+
+    /** Gives the weights of some outputs, row after row. */
+    interface Rows {
+        void read(int first, int count, float[] into) throws IOException;
+    }
+
+    final int outputs;
+    final int inputs;
+    private final int[][] panels;
+    /** Of each output; null unless the format is int8. */
+    private final float[] scales;
+
+    private WeightFormat format;
+
+    /** @param int8 whether weights are rounded to 8 bits; otherwise they lose nothing */
+    PackedMatrix(int outputs, int inputs, boolean int8) {
+        this.outputs = outputs;
+        this.inputs = inputs;
+        this.panels = new int[padded(outputs) / Kernels.PANEL][];
+        this.scales = int8 ? new float[padded(outputs)] : null;
+        this.format = int8 ? WeightFormat.INT8 : WeightFormat.BF16;
+    }
+
+    /** Rounds up to whole panels. */
+    static int padded(int outputs) {
+        return (outputs + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
+    }
+
+    WeightFormat format() {
+        return format;
+    }
+
+    /**
+     * Reads all weights, each once and in order. The matrix changes to fp32 at the first weight that bf16 cannot hold.
+     *
+     * @param rows room for the weights of one panel
+     */
+    void fill(Rows source, float[] rows) throws IOException {
+        for (int p = 0; p < panels.length; p++) {
+            int count = Math.min(Kernels.PANEL, outputs - p * Kernels.PANEL);
+            source.read(p * Kernels.PANEL, count, rows);
+            Arrays.fill(rows, count * inputs, Kernels.PANEL * inputs, 0);
+            if (format == WeightFormat.INT8) {
+                scale(rows, p);
+            } else if (format == WeightFormat.BF16 && !fitsBf16(rows, count * inputs)) {
+                widen(p);
+            }
+            if (panels[p] == null || panels[p].length != inputs * format.words) {
+                panels[p] = new int[inputs * format.words];
+            }
+            format.pack(rows, inputs, panels[p]);
+        }
+    }
+
+    private static boolean fitsBf16(float[] values, int count) {
+        int bits = 0;
+        for (int i = 0; i < count; i++) {
+            bits |= Float.floatToRawIntBits(values[i]);
+        }
+        return (bits & 0xffff) == 0;
+    }
+
+    private void widen(int filled) {
+        for (int p = 0; p < filled; p++) {
+            int[] wide = new int[inputs * Kernels.PANEL];
+            for (int i = 0; i < wide.length; i++) {
+                int word = i / Kernels.PANEL * format.words + i % 16;
+                wide[i] = Float.floatToRawIntBits(format.weight(panels[p], word, i / 16 % 4));
+            }
+            panels[p] = wide;
+        }
+        format = WeightFormat.FP32;
+    }
+
+    private void scale(float[] rows, int panel) {
+        for (int row = 0; row < Kernels.PANEL; row++) {
+            float largest = 0;
+            for (int i = row * inputs; i < (row + 1) * inputs; i++) {
+                largest = Math.max(largest, Math.abs(rows[i]));
+            }
+            float step = largest / Byte.MAX_VALUE;
+            scales[panel * Kernels.PANEL + row] = step / WeightFormat.INT8_STEP;
+            for (int i = row * inputs; step > 0 && i < (row + 1) * inputs; i++) {
+                rows[i] /= step;
+            }
+        }
+    }
+
+    /** Copies the weights of one output: an embedding. */
+    void row(int output, float[] into, int at) {
+        int[] panel = panels[output / Kernels.PANEL];
+        float scale = scales == null ? 1 : scales[output];
+        for (int k = 0; k < inputs; k++) {
+            into[at + k] = format.weight(panel, k * format.words + output % 16, output / 16 % 4) * scale;
+        }
+    }
+
+    /** Into how many independent tasks a product is divided. */
+    int tasks(int rows) {
+        return rows == 1 ? (panels.length + 1) / 2 : panels.length * ((rows + BLOCK_ROWS - 1) / BLOCK_ROWS);
+    }
+
+    /** Does one task of {@code y = x W^T}. A row of {@code y} has {@link #padded} outputs. */
+    void multiply(int task, float[] x, int xStride, int rows, float[] y) {
+        Kernels kernels = KernelChoice.now(format);
+        int stride = panels.length * Kernels.PANEL;
+        if (rows == 1) {
+            int first = 2 * task;
+            int second = Math.min(first + 1, panels.length - 1);
+            Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
+            kernels.pair(
+                    panels[first], panels[second], 0, inputs, x, 0, y, first * Kernels.PANEL, second * Kernels.PANEL);
+            applyScales(y, 0, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
+            return;
+        }
+        int blocks = (rows + BLOCK_ROWS - 1) / BLOCK_ROWS;
+        int output = task / blocks * Kernels.PANEL;
+        int from = task % blocks * BLOCK_ROWS;
+        int to = Math.min(rows, from + BLOCK_ROWS);
+        for (int row = from; row < to; row++) {
+            Arrays.fill(y, row * stride + output, row * stride + output + Kernels.PANEL, 0);
+        }
+        kernels.multiply(
+                panels[task / blocks],
+                0,
+                inputs,
+                x,
+                from * xStride,
+                xStride,
+                to - from,
+                y,
+                from * stride + output,
+                stride);
+        for (int row = from; row < to; row++) {
+            applyScales(y, row * stride, output, output + Kernels.PANEL);
+        }
+    }
+
+    private void applyScales(float[] y, int row, int from, int to) {
+        for (int output = from; scales != null && output < to; output++) {
+            y[row + output] *= scales[output];
+        }
+    }
+}

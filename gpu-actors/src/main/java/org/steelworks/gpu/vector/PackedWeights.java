@@ -1,0 +1,138 @@
+package org.steelworks.gpu.vector;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterPiece;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.Shape;
+import org.steelworks.gpu.tensor.FlatVectors;
+
+/** All weights of a dense model, as the CPU decoder reads them. Several decoders may share them, but not while they are filled. */
+public final class PackedWeights {
+    /** Below this number of parameters, the scalar kernels answer sooner than the vector kernels are compiled. */
+    private static final long SMALL_MODEL = 5_000_000;
+
+    /** Gives a range of a parameter as little-endian fp32, up to the buffer's limit. */
+    public interface Source {
+        void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
+
+        /** Weights that are in memory, in fp32 or bf16. */
+        static Source of(FlatVectors weights) {
+            Map<Parameter, List<ParameterPiece>> pieces =
+                    weights.table().pieces().stream().collect(Collectors.groupingBy(ParameterPiece::parameter));
+            return (parameter, first, out) -> {
+                long end = first + out.remaining() / Float.BYTES;
+                for (ParameterPiece piece : pieces.get(parameter)) {
+                    int from = (int) Math.min(piece.length(), Math.max(0, first - piece.first()));
+                    int to = (int) Math.max(from, Math.min(piece.length(), end - piece.first()));
+                    ByteBuffer bytes = weights.bytes(piece);
+                    if (weights.dtype(piece.vector()) == DType.F32) {
+                        out.put(bytes.slice(from * Float.BYTES, (to - from) * Float.BYTES));
+                        continue;
+                    }
+                    for (int i = from; i < to; i++) {
+                        out.putFloat(Bfloat16.value(bytes.getShort(i * Short.BYTES)));
+                    }
+                }
+            };
+        }
+    }
+
+    private final ParameterTable table;
+    private final Map<String, PackedMatrix> matrices = new HashMap<>();
+    private final Map<String, float[]> vectors = new HashMap<>();
+
+    /**
+     * Allocates nothing large before {@link #fill}.
+     *
+     * @param int8 whether matrices are rounded to 8 bits; otherwise each is bf16 if that loses nothing, and else fp32
+     */
+    public PackedWeights(ParameterTable table, boolean int8) {
+        this.table = table;
+        for (Parameter parameter : table.parameters()) {
+            Shape shape = parameter.shape();
+            if (shape.rank() == 2) {
+                matrices.put(parameter.name(), new PackedMatrix((int) shape.extent(0), (int) shape.extent(1), int8));
+            } else {
+                vectors.put(parameter.name(), new float[(int) parameter.length()]);
+            }
+        }
+    }
+
+    /** Whether the CPU decoder computes this model on this CPU. */
+    public static boolean supports(ModelSpec spec) {
+        return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
+    }
+
+    /** Heap bytes of a model whose matrices all have this format. */
+    public static long bytes(ParameterTable table, WeightFormat format) {
+        return table.parameters().stream()
+                .map(Parameter::shape)
+                .mapToLong(shape -> shape.rank() == 2
+                        ? PackedMatrix.padded((int) shape.extent(0)) * shape.extent(1) * format.bytes()
+                        : shape.elements() * Float.BYTES)
+                .sum();
+    }
+
+    /** Reads every weight once, in the table's order. A later call reuses the memory. */
+    public void fill(Source source) throws IOException {
+        int most = Math.max(
+                Kernels.PANEL
+                        * matrices.values().stream()
+                                .mapToInt(matrix -> matrix.inputs)
+                                .max()
+                                .orElse(0),
+                vectors.values().stream()
+                        .mapToInt(vector -> vector.length)
+                        .max()
+                        .orElse(0));
+        ByteBuffer bytes = ByteBuffer.allocate(most * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        float[] rows = new float[most];
+        Set<WeightFormat> formats = EnumSet.of(WeightFormat.FP32);
+        KernelChoice.now(WeightFormat.FP32);
+        for (Parameter parameter : table.parameters()) {
+            PackedMatrix matrix = matrices.get(parameter.name());
+            int width = matrix == null ? (int) parameter.length() : matrix.inputs;
+            PackedMatrix.Rows reader = (first, count, into) -> {
+                source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
+                bytes.clear().asFloatBuffer().get(into, 0, count * width);
+            };
+            if (matrix == null) {
+                reader.read(0, 1, vectors.get(parameter.name()));
+            } else {
+                matrix.fill(reader, rows);
+                formats.add(matrix.format());
+                // the warm-up runs while the other weights are read
+                KernelChoice.now(matrix.format());
+            }
+        }
+        if (table.elements() > SMALL_MODEL) {
+            formats.forEach(KernelChoice::best);
+        }
+    }
+
+    public ModelSpec spec() {
+        return table.spec();
+    }
+
+    /** Null if the model has no such parameter. */
+    PackedMatrix matrix(String name) {
+        return matrices.get(name);
+    }
+
+    /** Null if the model has no such parameter. */
+    float[] vector(String name) {
+        return vectors.get(name);
+    }
+}

@@ -1,0 +1,97 @@
+package org.steelworks.gpu.vector;
+
+import java.util.Arrays;
+import org.steelworks.core.spec.AttentionSpec;
+
+/** Causal attention of a few neighbouring tokens over a {@link PagedCache}. Each thread has its own, because it keeps scratch memory. */
+final class PagedAttention {
+    /** Tokens that read a page together. */
+    static final int TOKENS = 4;
+
+    private final int headSize;
+    private final int group;
+    private final int paddedHead;
+    private final float scale;
+    private final float[] queries;
+    private final float[] sums;
+    private final float[] mixed;
+    private float[] scores = {};
+
+    PagedAttention(AttentionSpec spec) {
+        this.headSize = spec.headSize();
+        this.group = spec.heads() / spec.kvHeads();
+        this.paddedHead = PackedMatrix.padded(headSize);
+        this.scale = (float) (1 / Math.sqrt(headSize));
+        this.queries = new float[TOKENS * group * headSize];
+        this.sums = new float[TOKENS * group];
+        this.mixed = new float[TOKENS * group * paddedHead];
+    }
+
+    /**
+     * Replaces the queries that use one key head with their results.
+     *
+     * @param position of the first token; the cache has the keys and values of all of them
+     * @param at where the first token's row begins in {@code heads}
+     */
+    void attend(PagedCache cache, int layer, int keyHead, int position, int tokens, float[] heads, int at, int stride) {
+        Kernels kernels = KernelChoice.now(WeightFormat.FP32);
+        int rows = tokens * group;
+        int first = at + keyHead * group * headSize;
+        int length = position + tokens;
+        int width = PackedMatrix.padded(length);
+        if (scores.length < rows * width) {
+            scores = new float[2 * rows * width];
+        }
+        for (int token = 0; token < tokens; token++) {
+            System.arraycopy(heads, first + token * stride, queries, token * group * headSize, group * headSize);
+        }
+        Arrays.fill(scores, 0, rows * width, 0);
+        for (int from = 0; from < length; from += PagedCache.PAGE) {
+            int[] page = cache.page(from / PagedCache.PAGE, layer);
+            kernels.multiply(page, cache.keysAt(keyHead), headSize, queries, 0, headSize, rows, scores, from, width);
+        }
+        for (int row = 0; row < rows; row++) {
+            // Later positions get the weight 0, and adding their products changes no bit.
+            Arrays.fill(scores, row * width + position + row / group + 1, (row + 1) * width, Float.NEGATIVE_INFINITY);
+            sums[row] = exponentiate(kernels, row * width, width);
+        }
+        Arrays.fill(mixed, 0);
+        for (int from = 0; from < length; from += PagedCache.PAGE) {
+            int[] page = cache.page(from / PagedCache.PAGE, layer);
+            int positions = Math.min(PagedCache.PAGE, length - from);
+            for (int e = 0; e < headSize; e += Kernels.PANEL) {
+                int values = cache.valuesAt(keyHead, e / Kernels.PANEL);
+                kernels.multiply(page, values, positions, scores, from, width, rows, mixed, e, paddedHead);
+            }
+        }
+        for (int row = 0; row < rows; row++) {
+            int to = first + row / group * stride + row % group * headSize;
+            for (int e = 0; e < headSize; e++) {
+                heads[to + e] = mixed[row * paddedHead + e] / sums[row];
+            }
+        }
+    }
+
+    /** The numerators of a softmax, in place. Returns their sum. */
+    private float exponentiate(Kernels kernels, int from, int count) {
+        float[] row = scores;
+        float largest = row[from];
+        for (int i = from; i < from + count; i++) {
+            if (row[i] > largest) {
+                largest = row[i];
+            }
+        }
+        kernels.exp(row, from, count, largest, scale, row, from);
+        float a = 0;
+        float b = 0;
+        float c = 0;
+        float d = 0;
+        for (int i = from; i < from + count; i += 4) {
+            a += row[i];
+            b += row[i + 1];
+            c += row[i + 2];
+            d += row[i + 3];
+        }
+        return (a + b) + (c + d);
+    }
+}

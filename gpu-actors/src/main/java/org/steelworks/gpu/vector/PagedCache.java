@@ -1,0 +1,104 @@
+package org.steelworks.gpu.vector;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * The tokens, keys and values of one sequence, in pages of 64 positions that are allocated as it grows. A full page never changes, so
+ * sequences with a common prefix share it. A head's keys and values in a page are fp32 panels. Not thread-safe.
+ */
+public final class PagedCache {
+    static final int PAGE = Kernels.PANEL;
+
+    private final ModelSpec spec;
+    private final int headSize;
+    /** By layer. */
+    private final List<int[][]> pages = new ArrayList<>();
+
+    private int[] tokens = new int[PAGE];
+    private int length;
+
+    public PagedCache(ModelSpec spec) {
+        this.spec = spec;
+        this.headSize = spec.attention().headSize();
+    }
+
+    /** Bytes of a cache with this many positions. */
+    public static long bytes(ModelSpec spec, int positions) {
+        long pages = (positions + PAGE - 1L) / PAGE;
+        return pages
+                * spec.layers()
+                * spec.attention().kvHeads()
+                * headWords(spec.attention().headSize())
+                * Integer.BYTES;
+    }
+
+    private static int headWords(int headSize) {
+        return PAGE * (headSize + PackedMatrix.padded(headSize));
+    }
+
+    public int length() {
+        return length;
+    }
+
+    /** The number of leading tokens that equal those of {@code ids}. */
+    public int common(int[] ids) {
+        int differs = Arrays.mismatch(tokens, 0, length, ids, 0, ids.length);
+        return differs < 0 ? length : differs;
+    }
+
+    /** Replaces the content with the first positions of another sequence. */
+    public void take(PagedCache from, int positions) {
+        pages.clear();
+        pages.addAll(from.pages.subList(0, positions / PAGE));
+        if (positions % PAGE != 0) {
+            pages.add(Arrays.stream(from.pages.get(positions / PAGE))
+                    .map(int[]::clone)
+                    .toArray(int[][]::new));
+        }
+        tokens = Arrays.copyOf(from.tokens, positions + PAGE);
+        length = positions;
+    }
+
+    /** Allocates room for more positions. */
+    void reserve(int count) {
+        while (pages.size() * PAGE < length + count) {
+            pages.add(new int[spec.layers()][spec.attention().kvHeads() * headWords(headSize)]);
+        }
+    }
+
+    /** Counts positions whose keys and values are stored in all layers. */
+    void append(int[] ids) {
+        if (length + ids.length > tokens.length) {
+            tokens = Arrays.copyOf(tokens, 2 * (length + ids.length));
+        }
+        System.arraycopy(ids, 0, tokens, length, ids.length);
+        length += ids.length;
+    }
+
+    void store(int layer, int head, int position, float[] keys, float[] values, int from) {
+        int[] page = page(position / PAGE, layer);
+        int slot = position % PAGE;
+        for (int e = 0; e < headSize; e++) {
+            page[keysAt(head) + e * PAGE + slot] = Float.floatToRawIntBits(keys[from + e]);
+            page[valuesAt(head, e / Kernels.PANEL) + slot * Kernels.PANEL + e % Kernels.PANEL] =
+                    Float.floatToRawIntBits(values[from + e]);
+        }
+    }
+
+    int[] page(int page, int layer) {
+        return pages.get(page)[layer];
+    }
+
+    /** The panel whose inputs are a key's elements, and whose outputs are positions. */
+    int keysAt(int head) {
+        return head * headWords(headSize);
+    }
+
+    /** A panel whose inputs are positions, and whose outputs are 64 elements of a value. */
+    int valuesAt(int head, int panel) {
+        return keysAt(head) + PAGE * (headSize + panel * Kernels.PANEL);
+    }
+}

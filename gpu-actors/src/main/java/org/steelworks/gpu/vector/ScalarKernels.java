@@ -1,0 +1,72 @@
+package org.steelworks.gpu.vector;
+
+/** The kernels as plain loops: the reference, and what runs until the JIT compiler has compiled the vector kernels. */
+record ScalarKernels(WeightFormat format) implements Kernels {
+    @Override
+    public int lanes() {
+        return 1;
+    }
+
+    @Override
+    public int tileRows() {
+        return 1;
+    }
+
+    @Override
+    public void tile(
+            int[] panel, int at, int inputs, float[] x, int x0, int xStride, int rows, float[] y, int y0, int yStride) {
+        row(panel, at, inputs, x, x0, y, y0);
+    }
+
+    @Override
+    public void pair(int[] first, int[] second, int at, int inputs, float[] x, int x0, float[] y, int y0, int y1) {
+        row(first, at, inputs, x, x0, y, y0);
+        if (y1 != y0) {
+            row(second, at, inputs, x, x0, y, y1);
+        }
+    }
+
+    /** Four chains at a time, because each addition waits for the one before it. */
+    private void row(int[] panel, int at, int inputs, float[] x, int x0, float[] y, int y0) {
+        int words = format.words;
+        for (int lane = 0; lane < 16; lane++) {
+            float a = y[y0 + lane];
+            float b = y[y0 + lane + 16];
+            float c = y[y0 + lane + 32];
+            float d = y[y0 + lane + 48];
+            for (int k = 0, word = at + lane; k < inputs; k++, word += words) {
+                float input = x[x0 + k];
+                if (words == PANEL) {
+                    a = Math.fma(Float.intBitsToFloat(panel[word]), input, a);
+                    b = Math.fma(Float.intBitsToFloat(panel[word + 16]), input, b);
+                    c = Math.fma(Float.intBitsToFloat(panel[word + 32]), input, c);
+                    d = Math.fma(Float.intBitsToFloat(panel[word + 48]), input, d);
+                } else {
+                    a = Math.fma(format.weight(panel, word, 0), input, a);
+                    b = Math.fma(format.weight(panel, word, 1), input, b);
+                    c = Math.fma(format.weight(panel, word, 2), input, c);
+                    d = Math.fma(format.weight(panel, word, 3), input, d);
+                }
+            }
+            y[y0 + lane] = a;
+            y[y0 + lane + 16] = b;
+            y[y0 + lane + 32] = c;
+            y[y0 + lane + 48] = d;
+        }
+    }
+
+    @Override
+    public void exp(float[] x, int from, int count, float shift, float scale, float[] y, int to) {
+        for (int i = 0; i < count; i++) {
+            float value = Math.min(Math.max((x[from + i] - shift) * scale, -EXP_LIMIT), EXP_LIMIT);
+            float rounded = value * LOG2_E + ROUNDER;
+            float power = rounded - ROUNDER;
+            float rest = Math.fma(power, -LN2_LOW, Math.fma(power, -LN2_HIGH, value));
+            // the Taylor series of exp(rest)
+            float sum = Math.fma(1f / 5040, rest, 1f / 720);
+            sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 120), rest, 1f / 24), rest, 1f / 6);
+            sum = Math.fma(Math.fma(Math.fma(sum, rest, 1f / 2), rest, 1f), rest, 1f);
+            y[to + i] = sum * Float.intBitsToFloat((Float.floatToRawIntBits(rounded) + 127) << 23);
+        }
+    }
+}

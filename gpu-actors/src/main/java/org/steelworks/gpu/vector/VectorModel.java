@@ -1,0 +1,307 @@
+package org.steelworks.gpu.vector;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.model.RotaryFrequencies;
+
+/**
+ * The forward pass of a dense model. The logits after a token depend on the weights and on the tokens up to it, and on nothing else.
+ * One caller at a time.
+ */
+public final class VectorModel implements AutoCloseable {
+    /** The most rows of logits that exist at a time. */
+    private static final int LOGIT_ROWS = 32;
+
+    /** New tokens of a sequence. A pass has at most one part of each sequence. */
+    public record Part(PagedCache cache, int[] ids) {}
+
+    /** A matrix, and where its product goes. */
+    private record Linear(PackedMatrix weight, float[] bias, Activations out) {}
+
+    private record Layer(
+            float[] inputGain,
+            List<Linear> heads,
+            float[] queryGain,
+            float[] keyGain,
+            Linear output,
+            float[] middleGain,
+            List<Linear> inner,
+            Linear down) {}
+
+    /** Neighbouring rows of one sequence. */
+    private record Span(PagedCache cache, int row, int position, int tokens) {}
+
+    private final ModelSpec spec;
+    private final PackedWeights weights;
+    private final ComputeThreads threads;
+    private final List<PagedAttention> attention;
+    private final List<Layer> layers;
+    private final PackedMatrix embedding;
+    private final Linear head;
+    private final float[] frequencies;
+    private final Activations hidden;
+    private final Activations normed;
+    private final Activations added;
+    private final Activations query;
+    private final Activations key;
+    private final Activations value;
+    private final Activations gate;
+    private final Activations up;
+    private final Activations exponentials;
+    /** Cosines, then sines. */
+    private final Activations rotation;
+
+    public VectorModel(PackedWeights weights, int threads) {
+        this.spec = weights.spec();
+        this.weights = weights;
+        this.frequencies = RotaryFrequencies.of(spec.rope(), spec.attention().headSize());
+        this.hidden = new Activations(spec.hiddenSize());
+        this.normed = new Activations(spec.hiddenSize());
+        this.added = new Activations(spec.hiddenSize());
+        this.query = new Activations(spec.attention().queryWidth());
+        this.key = new Activations(spec.attention().kvWidth());
+        this.value = new Activations(spec.attention().kvWidth());
+        this.gate = new Activations(spec.feedForward().innerSize());
+        this.up = new Activations(gate.width);
+        this.exponentials = new Activations(gate.width);
+        this.rotation = new Activations(spec.attention().headSize());
+        this.embedding = weights.matrix("model.embed_tokens.weight");
+        this.head = linear(spec.tied() ? "model.embed_tokens" : "lm_head", new Activations(spec.vocabSize()));
+        this.layers = IntStream.range(0, spec.layers()).mapToObj(this::layer).toList();
+        this.attention = Stream.generate(() -> new PagedAttention(spec.attention()))
+                .limit(threads)
+                .toList();
+        this.threads = new ComputeThreads(threads);
+    }
+
+    private Layer layer(int number) {
+        String layer = "model.layers." + number + ".";
+        return new Layer(
+                weights.vector(layer + "input_layernorm.weight"),
+                List.of(
+                        linear(layer + "self_attn.q_proj", query),
+                        linear(layer + "self_attn.k_proj", key),
+                        linear(layer + "self_attn.v_proj", value)),
+                weights.vector(layer + "self_attn.q_norm.weight"),
+                weights.vector(layer + "self_attn.k_norm.weight"),
+                linear(layer + "self_attn.o_proj", added),
+                weights.vector(layer + "post_attention_layernorm.weight"),
+                List.of(linear(layer + "mlp.gate_proj", gate), linear(layer + "mlp.up_proj", up)),
+                linear(layer + "mlp.down_proj", added));
+    }
+
+    private Linear linear(String name, Activations out) {
+        return new Linear(weights.matrix(name + ".weight"), weights.vector(name + ".bias"), out);
+    }
+
+    public ModelSpec spec() {
+        return spec;
+    }
+
+    /**
+     * Appends tokens to their caches. Their rows, part after part, can then be given to {@link #logits}. Memory grows with the
+     * number of tokens, so long prompts should come in parts. A cancelled pass leaves the caches as they were.
+     */
+    public void read(List<Part> parts, BooleanSupplier cancelled) {
+        int rows = parts.stream().mapToInt(part -> part.ids.length).sum();
+        List.of(hidden, normed, added, query, key, value, gate, up, exponentials, rotation)
+                .forEach(activations -> activations.reserve(rows));
+        List<Span> spans = new ArrayList<>();
+        int row = 0;
+        for (Part part : parts) {
+            embed(part, row);
+            for (int i = 0; i < part.ids.length; i += PagedAttention.TOKENS) {
+                int tokens = Math.min(PagedAttention.TOKENS, part.ids.length - i);
+                spans.add(new Span(part.cache, row + i, part.cache.length() + i, tokens));
+            }
+            row += part.ids.length;
+        }
+        for (int number = 0; number < layers.size(); number++) {
+            if (cancelled.getAsBoolean()) {
+                throw new ComputeCancelled("layer " + number);
+            }
+            attend(number, spans, rows);
+            feedForward(layers.get(number), rows);
+            DeviceProgress.advance();
+        }
+        parts.forEach(part -> part.cache.append(part.ids));
+    }
+
+    private void embed(Part part, int firstRow) {
+        if (part.cache.length() + part.ids.length > spec.maxPositions()) {
+            throw new IllegalArgumentException("a sequence of " + (part.cache.length() + part.ids.length)
+                    + " positions is longer than " + spec.maxPositionsKey() + " " + spec.maxPositions());
+        }
+        part.cache.reserve(part.ids.length);
+        float factor = (float) spec.rope().attentionFactor();
+        for (int i = 0; i < part.ids.length; i++) {
+            int position = part.cache.length() + i;
+            if (part.ids[i] < 0 || part.ids[i] >= spec.vocabSize()) {
+                throw new IllegalArgumentException("token id " + part.ids[i] + " at position " + position
+                        + " is outside the vocabulary of " + spec.vocabSize());
+            }
+            embedding.row(part.ids[i], hidden.values, (firstRow + i) * hidden.stride);
+            for (int pair = 0; pair < frequencies.length; pair++) {
+                float angle = position * frequencies[pair];
+                int at = (firstRow + i) * rotation.stride + pair;
+                rotation.values[at] = (float) StrictMath.cos(angle) * factor;
+                rotation.values[at + frequencies.length] = (float) StrictMath.sin(angle) * factor;
+            }
+        }
+    }
+
+    private void attend(int number, List<Span> spans, int rows) {
+        Layer layer = layers.get(number);
+        int keyHeads = spec.attention().kvHeads();
+        threads.run(rows, (row, thread) -> norm(row, layer.inputGain, row));
+        multiply(normed, rows, layer.heads);
+        threads.run(spans.size(), (index, thread) -> storeHeads(number, spans.get(index)));
+        threads.run(spans.size() * keyHeads, (index, thread) -> {
+            Span span = spans.get(index % spans.size());
+            attention
+                    .get(thread)
+                    .attend(
+                            span.cache,
+                            number,
+                            index / spans.size(),
+                            span.position,
+                            span.tokens,
+                            query.values,
+                            span.row * query.stride,
+                            query.stride);
+        });
+        multiply(query, rows, List.of(layer.output));
+    }
+
+    /** Finishes the queries, keys and values of some rows, and stores the keys and values. */
+    private void storeHeads(int number, Span span) {
+        Layer layer = layers.get(number);
+        for (int row = span.row; row < span.row + span.tokens; row++) {
+            for (Linear linear : layer.heads) {
+                linear.out.addBias(row, linear.bias);
+            }
+            rotate(query, row, layer.queryGain);
+            rotate(key, row, layer.keyGain);
+            for (int h = 0; h < spec.attention().kvHeads(); h++) {
+                int from = row * key.stride + h * rotation.width;
+                span.cache.store(number, h, span.position + row - span.row, key.values, value.values, from);
+            }
+        }
+    }
+
+    /** @param gain of the heads' own norm; null if the model has none */
+    private void rotate(Activations heads, int row, float[] gain) {
+        float[] x = heads.values;
+        int half = frequencies.length;
+        for (int at = row * heads.stride; at < row * heads.stride + heads.width; at += 2 * half) {
+            if (gain != null) {
+                Activations.norm(x, at, gain, spec.rmsNormEps(), x, at);
+            }
+            for (int pair = 0; pair < half; pair++) {
+                float cos = rotation.values[row * rotation.stride + pair];
+                float sin = rotation.values[row * rotation.stride + pair + half];
+                float first = x[at + pair];
+                x[at + pair] = first * cos - x[at + pair + half] * sin;
+                x[at + pair + half] = x[at + pair + half] * cos + first * sin;
+            }
+        }
+    }
+
+    private void feedForward(Layer layer, int rows) {
+        threads.run(rows, (row, thread) -> {
+            addResidual(row, layer.output);
+            norm(row, layer.middleGain, row);
+        });
+        multiply(normed, rows, layer.inner);
+        threads.run(rows, (row, thread) -> swiGlu(layer, row));
+        multiply(gate, rows, List.of(layer.down));
+        threads.run(rows, (row, thread) -> addResidual(row, layer.down));
+    }
+
+    private void swiGlu(Layer layer, int row) {
+        layer.inner.forEach(linear -> linear.out.addBias(row, linear.bias));
+        float[] gates = gate.values;
+        float[] ups = up.values;
+        float[] exps = exponentials.values;
+        int at = row * gate.stride;
+        KernelChoice.now(WeightFormat.FP32).exp(gates, at, gate.stride, 0, -1, exps, at);
+        for (int i = at; i < at + gate.width; i++) {
+            gates[i] = gates[i] / (1 + exps[i]) * ups[i];
+        }
+    }
+
+    private void addResidual(int row, Linear product) {
+        added.addBias(row, product.bias);
+        hidden.add(row, added);
+    }
+
+    private void norm(int row, float[] gain, int toRow) {
+        Activations.norm(
+                hidden.values, row * hidden.stride, gain, spec.rmsNormEps(), normed.values, toRow * normed.stride);
+    }
+
+    /** Products of one input, without their biases. */
+    private void multiply(Activations x, int rows, List<Linear> products) {
+        int count = 0;
+        for (Linear product : products) {
+            count += product.weight.tasks(rows);
+        }
+        threads.run(count, (index, thread) -> {
+            int task = index;
+            for (Linear product : products) {
+                if (task < product.weight.tasks(rows)) {
+                    product.weight.multiply(task, x.values, x.stride, rows, product.out.values);
+                    return;
+                }
+                task -= product.weight.tasks(rows);
+            }
+        });
+    }
+
+    /** Gives the logits after rows {@code from} to {@code to} of the last pass, with their row, in order. Each array is new. */
+    public void logits(int from, int to, ObjIntConsumer<float[]> each) {
+        float[] gain = weights.vector("model.norm.weight");
+        for (int first = from; first < to; first += LOGIT_ROWS) {
+            int rows = Math.min(LOGIT_ROWS, to - first);
+            for (int row = 0; row < rows; row++) {
+                norm(first + row, gain, row);
+            }
+            head.out.reserve(rows);
+            multiply(normed, rows, List.of(head));
+            for (int row = 0; row < rows; row++) {
+                int at = row * head.out.stride;
+                each.accept(Arrays.copyOfRange(head.out.values, at, at + spec.vocabSize()), first + row);
+            }
+        }
+    }
+
+    /** The logarithm of the sum of the exponentials, which turns logits into log-probabilities. */
+    public static double logSumExp(float[] logits) {
+        float largest = Float.NEGATIVE_INFINITY;
+        for (float logit : logits) {
+            if (logit > largest) {
+                largest = logit;
+            }
+        }
+        float[] exps = Arrays.copyOf(logits, PackedMatrix.padded(logits.length));
+        KernelChoice.now(WeightFormat.FP32).exp(exps, 0, exps.length, largest, 1, exps, 0);
+        double sum = 0;
+        for (int i = 0; i < logits.length; i++) {
+            sum += exps[i];
+        }
+        return largest + StrictMath.log(sum);
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

@@ -1,0 +1,179 @@
+package org.steelworks.gpu.vector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.Bfloat16;
+
+/** The decoder's promise: one digest of logits for any rows, threads, vector width and JDK. */
+class SameBitsTest {
+    /** Of the scalar loops. Java defines each of their operations, so this holds on every machine. */
+    private static final String DIGEST = "cd4ba2528be5b8ed85342e36489eb113";
+
+    private static final int TOKENS = 150;
+    /** No size is a whole number of panels, a head has two of them, and the sequence has three pages. */
+    private static final ModelSpec SPEC = ModelSpec.builder()
+            .vocabSize(200)
+            .hiddenSize(72)
+            .layers(2)
+            .maxPositions(TOKENS)
+            .initializerRange(0.2)
+            .heads(3, 1)
+            .headSize(80)
+            .qkNorm(true)
+            .feedForward(FeedForwardSpec.swiGlu(100, true))
+            .build();
+
+    /** Prints the lanes of the kernels in use, and the digests for several numbers of rows. */
+    public static void main(String[] arguments) throws IOException {
+        Set<Integer> lanes = Stream.of(WeightFormat.values())
+                .map(format -> KernelChoice.best(format).lanes())
+                .collect(Collectors.toSet());
+        Set<String> digests = new HashSet<>();
+        for (int rows = 1; rows <= 16; rows++) {
+            digests.add(digest(rows, 1 + rows % 4));
+        }
+        System.out.println(lanes + " " + digests);
+    }
+
+    private static PackedWeights weights(WeightFormat format) throws IOException {
+        PackedWeights weights = new PackedWeights(ParameterTable.of(SPEC), format == WeightFormat.INT8);
+        weights.fill((parameter, first, out) -> {
+            FloatBuffer values = out.asFloatBuffer();
+            ParameterInit.fill(parameter, 1, first, values);
+            // The first panel fits bf16 in any case, so an fp32 matrix changes its format while it is read.
+            for (int i = 0; i < values.limit() && (format == WeightFormat.BF16 || first == 0); i++) {
+                values.put(i, Bfloat16.value(Bfloat16.of(values.get(i))));
+            }
+        });
+        assertThat(weights.matrix("lm_head.weight").format()).isEqualTo(format);
+        return weights;
+    }
+
+    private static List<float[]> logits(WeightFormat format, int rows, int threads) throws IOException {
+        int[] ids =
+                IntStream.range(0, TOKENS).map(i -> i * i % SPEC.vocabSize()).toArray();
+        List<float[]> all = new ArrayList<>();
+        try (VectorModel model = new VectorModel(weights(format), threads)) {
+            PagedCache cache = new PagedCache(SPEC);
+            for (int from = 0; from < TOKENS; from += rows) {
+                int[] part = Arrays.copyOfRange(ids, from, Math.min(TOKENS, from + rows));
+                model.read(List.of(new VectorModel.Part(cache, part)), () -> false);
+                model.logits(0, part.length, (logits, row) -> all.add(logits));
+            }
+        }
+        return all;
+    }
+
+    private static String digest(int rows, int threads) throws IOException {
+        DigestStream digest = new DigestStream();
+        for (WeightFormat format : WeightFormat.values()) {
+            for (float[] logits : logits(format, rows, threads)) {
+                ByteBuffer bytes = ByteBuffer.allocate(logits.length * Float.BYTES);
+                bytes.asFloatBuffer().put(logits);
+                digest.put(bytes);
+            }
+        }
+        return digest.digest().hex();
+    }
+
+    private static String inProcess(Path jdk, String flag) throws Exception {
+        Process process = new ProcessBuilder(
+                        jdk.resolve("bin/java").toString(),
+                        flag,
+                        "-XX:+UseSerialGC",
+                        "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+                        "--add-opens=java.base/jdk.internal.module=ALL-UNNAMED",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        SameBitsTest.class.getName())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        assertThat(output).doesNotContain("incubator");
+        return output.strip();
+    }
+
+    private static final Path THIS_JDK = Path.of(System.getProperty("java.home"));
+
+    @Test
+    void theScalarLoopsAndTheWidestVectorsGiveTheStoredDigest() throws Exception {
+        assertThat(digest(TOKENS, 1)).isEqualTo(DIGEST);
+        assertThat(inProcess(THIS_JDK, "-XX:TieredStopAtLevel=4")).containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
+    }
+
+    /** Every JDK in the system's folder that can run the project, with every vector width that the CPU has. */
+    @Test
+    @Tag("long")
+    void soDoesEveryVectorWidthOnEveryJdk() throws Exception {
+        Set<Path> jdks = new TreeSet<>(Set.of(THIS_JDK.toRealPath()));
+        try (Stream<Path> folders = Files.list(THIS_JDK.getParent())) {
+            for (Path jdk : folders.filter(folder -> Files.exists(folder.resolve("release")))
+                    .toList()) {
+                if (Files.readString(jdk.resolve("release")).matches("(?s).*JAVA_VERSION=\"(1[7-9]|[2-9]\\d)\\D.*")) {
+                    jdks.add(jdk.toRealPath());
+                }
+            }
+        }
+        for (Path jdk : jdks) {
+            assertThat(inProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + DIGEST + "]");
+            assertThat(inProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + DIGEST + "]");
+            assertThat(inProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + DIGEST + "]");
+            assertThat(inProcess(jdk, "-XX:+TieredCompilation")).containsPattern("\\[(8|16)] \\[" + DIGEST + "]$");
+        }
+    }
+
+    @Test
+    void int8RoundsEachWeightToTheNearestStepOfItsRow() throws IOException {
+        PackedMatrix exact = weights(WeightFormat.FP32).matrix("lm_head.weight");
+        PackedMatrix rounded = weights(WeightFormat.INT8).matrix("lm_head.weight");
+        float[] expected = new float[exact.inputs];
+        float[] found = new float[exact.inputs];
+        for (int output = 0; output < exact.outputs; output++) {
+            exact.row(output, expected, 0);
+            rounded.row(output, found, 0);
+            double step = IntStream.range(0, expected.length)
+                            .mapToDouble(k -> Math.abs(expected[k]))
+                            .max()
+                            .orElseThrow()
+                    / 127;
+            assertThat(found).containsExactly(expected, within((float) (0.5001 * step)));
+        }
+    }
+
+    @Test
+    void expIsWithinTwoUnitsInTheLastPlace() {
+        float[] x = new float[1 << 14];
+        for (int i = 0; i < x.length; i++) {
+            x[i] = -87 + 174f * i / x.length;
+        }
+        float[] y = new float[x.length];
+        new ScalarKernels(WeightFormat.FP32).exp(x, 0, x.length, 0, 1, y, 0);
+        for (int i = 0; i < x.length; i++) {
+            assertThat((double) y[i]).isCloseTo(StrictMath.exp(x[i]), within(2.0 * Math.ulp(y[i])));
+        }
+    }
+}
