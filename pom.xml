@@ -56,6 +56,7 @@
     <steel.test.jvm>--add-opens java.base/jdk.internal.module=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED -XX:MaxDirectMemorySize=4g -Xmx2g -Djava.net.preferIPv4Stack=true</steel.test.jvm>
     <!-- Most tests end before the second compiler has paid off, and on two cores it takes half of the processor time. Long forms set 4. -->
     <steel.test.tier>1</steel.test.tier>
+    <steel.test.child-tier>1</steel.test.child-tier>
     <!-- A missing path such as a/b is also a hub name: ordinary tests must not ask a hub for it. -->
     <steel.test.offline>1</steel.test.offline>
     <steel.goldens/>

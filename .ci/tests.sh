@@ -183,7 +183,8 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
             ;;
         quick) format_and_compile "$@" && quick_tests "$@" ;;
         real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
-            -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 "$@" test ;;
+            -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 -Dsteel.test.tier=4 -Dsteel.test.child-tier=4 \
+            "$@" test ;;
         cuda)
             runner=$home/.ci/cuda
             maven_tests -pl ops -am '-Dtest=Cuda*SystemTest' -Dsurefire.failIfNoSpecifiedTests=false \

@@ -51,7 +51,7 @@
         <configuration>
           <environmentVariables>
             <!-- The processes that these tests start live for seconds: the second compiler costs more than half of them. -->
-            <JDK_JAVA_OPTIONS>-XX:TieredStopAtLevel=1</JDK_JAVA_OPTIONS>
+            <JDK_JAVA_OPTIONS>-XX:TieredStopAtLevel=${steel.test.child-tier}</JDK_JAVA_OPTIONS>
           </environmentVariables>
           <systemPropertyVariables>
             <!-- HubHttp sets this, but Java reads it once: an earlier test in the same JVM may have opened a URL already. -->

@@ -12,7 +12,7 @@ public enum Arithmetic {
     V1,
     /**
      * A group or pair computes its prompt once, the head computes only the trained tokens, several groups are generated in one
-     * batch, and attention reads the KV cache in place.
+     * batch, and attention reads the KV cache in place. On a CPU, the CPU decoder generates for dense models.
      */
     V2;
 

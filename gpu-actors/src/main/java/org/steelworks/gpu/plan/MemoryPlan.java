@@ -78,6 +78,10 @@ public record MemoryPlan(
         long apart = mixed ? PassShape.computeWeights(table, train) : (elements - held) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
         apart += workers - replicas > 1 ? PassShape.computeWeights(table, train) / workers : 0;
+        if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
+            // the CPU decoder's own copy
+            apart += PassShape.computeWeights(table, train);
+        }
         boolean host = train.device() == TrainSpec.Device.CPU;
         long activations = host
                 ? Math.max(

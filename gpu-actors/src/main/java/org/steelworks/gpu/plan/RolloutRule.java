@@ -2,6 +2,7 @@ package org.steelworks.gpu.plan;
 
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.TrainSpec;
 
 /** How many groups of answers are generated in one batch. The bits depend on it, so the machine's memory has no say. Pure. */
 public final class RolloutRule {
@@ -9,6 +10,11 @@ public final class RolloutRule {
     private static final long BATCH_BYTES = 1L << 30;
 
     private RolloutRule() {}
+
+    /** On a CPU with FMA. Otherwise libtorch generates the answers. */
+    public static boolean usesCpuDecoder(ModelSpec model, TrainSpec train) {
+        return train.device() == TrainSpec.Device.CPU && model.feedForward().isSwiGlu();
+    }
 
     /** @param prompts of a micro-batch */
     public static int groups(ModelSpec model, ObjectiveSpec.Grpo grpo, int prompts) {

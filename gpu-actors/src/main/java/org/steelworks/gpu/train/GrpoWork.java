@@ -39,6 +39,7 @@ import org.steelworks.gpu.objective.GrpoLoss.Figure;
 record GrpoWork(
         SteelDecoder decoder,
         RunSetup setup,
+        Rollouts rollouts,
         RewardFunction judge,
         Supplier<DeviceVectors> reference,
         AnswerListener listener)
@@ -115,7 +116,7 @@ record GrpoWork(
         List<Rollouts.Group> groups = IntStream.range(0, samples.size())
                 .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), draws.apply(i)))
                 .toList();
-        return new Rollouts(decoder, setup, judge.ends()).generate(groups, weights, cancelled);
+        return rollouts.generate(groups, weights, judge.ends(), cancelled);
     }
 
     private List<Judged> judge(int[] prompt, String row, List<Answer> written, BooleanSupplier cancelled) {

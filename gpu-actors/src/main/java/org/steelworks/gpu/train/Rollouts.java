@@ -1,62 +1,136 @@
 package org.steelworks.gpu.train;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.TorchDecoder;
+import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.RolloutRule;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.vector.KernelChoice;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.VectorModel;
 
 /** Generates the answers to the prompts of a micro-batch, as the run's arithmetic prescribes. Device thread only. */
-record Rollouts(SteelDecoder decoder, RunSetup setup, Set<Integer> ends) {
+final class Rollouts implements AutoCloseable {
 
     /** A prompt, and how each of its answers is sampled. */
     record Group(int[] prompt, List<Sampling> draws) {}
 
-    /** The answers of each group. */
-    List<List<Answer>> generate(List<Group> groups, DeviceVectors weights, BooleanSupplier cancelled) {
+    private final SteelDecoder decoder;
+    private final RunSetup setup;
+    private final int threads;
+    /** The CPU decoder's copy of the weights; null until it is needed. */
+    private PackedWeights packed;
+
+    private VectorModel model;
+    /** Of the weights that were packed. */
+    private Digest128 packedDigest;
+
+    Rollouts(SteelDecoder decoder, RunSetup setup, int threads) {
+        this.decoder = decoder;
+        this.setup = setup;
+        this.threads = threads;
+    }
+
+    /**
+     * The answers of each group.
+     *
+     * @param ends tokens that end an answer
+     */
+    List<List<Answer>> generate(
+            List<Group> groups, DeviceVectors weights, Set<Integer> ends, BooleanSupplier cancelled) {
         if (setup.arithmetic() == Arithmetic.V1) {
+            // each answer reads the prompt itself, and the batch keeps its rows when answers end
             return groups.stream()
-                    .map(group -> withOwnPrompts(group, weights, cancelled))
+                    .map(group -> inBatch(new TorchDecoder(decoder, weights, 0), List.of(group), ends, cancelled)
+                            .get(0))
                     .toList();
         }
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         int together = RolloutRule.groups(setup.model(), settings, groups.size());
         List<List<Answer>> answers = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += together) {
+            List<Group> some = groups.subList(first, Math.min(groups.size(), first + together));
+            if (RolloutRule.usesCpuDecoder(setup.model(), setup.train()) && KernelChoice.hasFma()) {
+                answers.addAll(inBatch(new VectorDecoder(model(weights.host()), 0), some, ends, cancelled));
+                continue;
+            }
             try (RolloutBatch batch = new RolloutBatch(decoder, weights, settings.newTokens(), ends, cancelled)) {
-                answers.addAll(batch.generate(groups.subList(first, Math.min(groups.size(), first + together))));
+                answers.addAll(batch.generate(some));
             }
         }
         return answers;
     }
 
-    /** Each answer reads the prompt itself, and the batch keeps its rows when answers end. */
-    private List<Answer> withOwnPrompts(Group group, DeviceVectors weights, BooleanSupplier cancelled) {
+    /** Packs the weights if they have changed. They also arrive from other workers, so only their digest tells. */
+    private VectorModel model(FlatVectors weights) {
+        DigestStream stream = new DigestStream();
+        weights.buffers().forEach(stream::put);
+        if (packed == null) {
+            packed = new PackedWeights(weights.table(), false);
+            model = new VectorModel(packed, threads);
+        }
+        if (!stream.digest().equals(packedDigest)) {
+            packedDigest = null;
+            try {
+                packed.fill(PackedWeights.Source.of(weights));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            packedDigest = stream.digest();
+        }
+        return model;
+    }
+
+    private List<List<Answer>> inBatch(
+            Decoder<?> with, List<Group> groups, Set<Integer> ends, BooleanSupplier cancelled) {
         int most = setup.objective().grpo().newTokens();
-        List<Written> written = new ArrayList<>();
-        try (BatchGenerator generator = new BatchGenerator(decoder, weights, group.draws.size(), 0)) {
-            for (Sampling sampling : group.draws) {
-                Written one = new Written();
-                written.add(one);
-                generator.begin(group.prompt, new Generator.Request(most, sampling, ends), one, cancelled);
+        int rows = groups.stream().mapToInt(group -> group.draws.size()).sum();
+        List<List<Written>> written = new ArrayList<>();
+        try (BatchGenerator<?> generator = new BatchGenerator<>(with, rows)) {
+            for (Group group : groups) {
+                List<Written> own =
+                        Stream.generate(Written::new).limit(group.draws.size()).toList();
+                for (int i = 0; i < own.size(); i++) {
+                    generator.begin(
+                            group.prompt, new Generator.Request(most, group.draws.get(i), ends), own.get(i), cancelled);
+                }
+                written.add(own);
             }
             while (generator.open() > 0) {
                 generator.advance();
             }
         }
-        return written.stream().map(Written::answer).toList();
+        return written.stream()
+                .map(group -> group.stream().map(Written::answer).toList())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        if (model != null) {
+            model.close();
+        }
     }
 
     /** An answer while it is written. */

@@ -198,7 +198,8 @@ public final class RunDevice implements AutoCloseable {
             this.pairs = new DpoWork(decoder, setup, start);
             return pairs;
         }
-        this.answers = new GrpoWork(decoder, setup, judge, start, prompt -> listener.answered(prompt));
+        Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
+        this.answers = new GrpoWork(decoder, setup, rollouts, judge, start, prompt -> listener.answered(prompt));
         return answers;
     }
 
@@ -360,6 +361,9 @@ public final class RunDevice implements AutoCloseable {
         weights.close();
         if (reference != null) {
             reference.close();
+        }
+        if (answers != null) {
+            answers.rollouts().close();
         }
         if (judge != null) {
             judge.close();

@@ -3,11 +3,9 @@ package org.steelworks.gpu.vector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
@@ -16,6 +14,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Shape;
+import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** All weights of a dense model, as the CPU decoder reads them. Several decoders may share them, but not while they are filled. */
@@ -99,7 +98,6 @@ public final class PackedWeights {
                         .orElse(0));
         ByteBuffer bytes = ByteBuffer.allocate(most * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         float[] rows = new float[most];
-        Set<WeightFormat> formats = EnumSet.of(WeightFormat.FP32);
         KernelChoice.now(WeightFormat.FP32);
         for (Parameter parameter : table.parameters()) {
             PackedMatrix matrix = matrices.get(parameter.name());
@@ -112,14 +110,20 @@ public final class PackedWeights {
                 reader.read(0, 1, vectors.get(parameter.name()));
             } else {
                 matrix.fill(reader, rows);
-                formats.add(matrix.format());
+                DeviceProgress.advance();
                 // the warm-up runs while the other weights are read
                 KernelChoice.now(matrix.format());
             }
         }
         if (table.elements() > SMALL_MODEL) {
-            formats.forEach(KernelChoice::best);
+            awaitVectorKernels();
         }
+    }
+
+    /** Returns when the kernels for these weights have their full speed. */
+    public void awaitVectorKernels() {
+        KernelChoice.best(WeightFormat.FP32);
+        matrices.values().forEach(matrix -> KernelChoice.best(matrix.format()));
     }
 
     public ModelSpec spec() {

@@ -69,12 +69,16 @@ class RolloutsTest {
                 .toList();
         ParameterTable table = ParameterTable.of(setup.model());
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, arithmetic);
-                DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5))) {
-            return new Rollouts(decoder, setup, ENDS)
-                    .generate(groups, weights, () -> false).stream()
-                            .flatMap(List::stream)
-                            .map(answer -> Arrays.toString(answer.ids()) + answer.ended())
-                            .toList();
+                DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
+                Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
+            try (DeviceVectors earlier = decoder.bind(FlatVectors.initial(table, 4))) {
+                // what is packed of these must not be used again
+                rollouts.generate(groups, earlier, ENDS, () -> false);
+            }
+            return rollouts.generate(groups, weights, ENDS, () -> false).stream()
+                    .flatMap(List::stream)
+                    .map(answer -> Arrays.toString(answer.ids()) + answer.ended())
+                    .toList();
         }
     }
 }

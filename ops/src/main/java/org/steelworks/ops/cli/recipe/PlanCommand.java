@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +12,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
@@ -40,6 +38,7 @@ import org.steelworks.ops.jobs.plan.Layout;
 import org.steelworks.ops.jobs.plan.PaceProbe;
 import org.steelworks.ops.jobs.plan.TransportProbe;
 import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.node.wiring.RecipeFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -301,8 +300,7 @@ public final class PlanCommand implements Callable<Integer> {
     /** Measures the data plane, and adds what a step sends between machines. */
     private NetworkPlan network(ObjectNode plan, RunSpec run, Layout layout) throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
-        int threads =
-                layout.perMachine() * AeronSettings.from(ConfigFactory.load()).tcpThreadsFor(cores);
+        int threads = layout.perMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
         NetworkPlan network =
                 new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
         TrafficPlan traffic = layout.traffic(run);

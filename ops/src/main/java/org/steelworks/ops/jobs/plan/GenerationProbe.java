@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.plan;
 
+import java.io.IOException;
 import java.util.Set;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -7,9 +8,11 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TorchDecoder;
+import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -17,8 +20,12 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.PacePlan.Shape;
+import org.steelworks.gpu.plan.RolloutRule;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.vector.KernelChoice;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.VectorModel;
 
 /** Lets models of a run's shape but of one or two layers write answers, to see how long those of the run will take. */
 final class GenerationProbe {
@@ -65,24 +72,33 @@ final class GenerationProbe {
     }
 
     /** Of one more token of each answer, half way through an answer. */
-    private static double token(KernelLibrary library, RunSpec run, int layers, int vocab) {
+    private static double token(KernelLibrary library, RunSpec run, int layers, int vocab) throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().withSize(layers, vocab));
+        FlatVectors initial = FlatVectors.initial(table, SEED);
+        if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
+            PackedWeights packed = new PackedWeights(table, false);
+            packed.fill(PackedWeights.Source.of(initial));
+            packed.awaitVectorKernels();
+            try (VectorModel model = new VectorModel(packed, library.threads())) {
+                return token(new VectorDecoder(model, 0), run.objective().grpo());
+            }
+        }
         try (SteelDecoder decoder = new SteelDecoder(library, table, run.train().precision());
-                DeviceVectors weights = decoder.bind(FlatVectors.initial(table, SEED))) {
-            ObjectiveSpec.Grpo grpo = run.objective().grpo();
-            int most = Math.min(LONGEST, table.spec().maxPositions() - MANY);
-            int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, most))];
-            write(decoder, weights, grpo, prompt, FEW);
-            return Math.max(0, write(decoder, weights, grpo, prompt, MANY) - write(decoder, weights, grpo, prompt, FEW))
-                    / (MANY - FEW);
+                DeviceVectors weights = decoder.bind(initial)) {
+            return token(new TorchDecoder(decoder, weights, 0), run.objective().grpo());
         }
     }
 
-    private static double write(
-            SteelDecoder decoder, DeviceVectors weights, ObjectiveSpec.Grpo grpo, int[] prompt, int tokens) {
+    private static double token(Decoder<?> decoder, ObjectiveSpec.Grpo grpo) {
+        int most = Math.min(LONGEST, decoder.spec().maxPositions() - MANY);
+        int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, most))];
+        write(decoder, grpo, prompt, MANY);
+        return Math.max(0, write(decoder, grpo, prompt, MANY) - write(decoder, grpo, prompt, FEW)) / (MANY - FEW);
+    }
+
+    private static double write(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int tokens) {
         long beganNs = System.nanoTime();
-        try (BatchGenerator<?> generator =
-                new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), grpo.completions())) {
+        try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, grpo.completions())) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
             for (int answer = 0; answer < grpo.completions(); answer++) {
                 generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NOBODY, () -> false);

@@ -4,10 +4,10 @@ import com.typesafe.config.ConfigFactory;
 import org.steelworks.core.aeron.AeronSettings;
 
 /** {@code steel.aeron} of this process. */
-final class ExchangeSettings {
+public final class ExchangeSettings {
     private ExchangeSettings() {}
 
-    static AeronSettings aeron() {
+    public static AeronSettings aeron() {
         return AeronSettings.from(ConfigFactory.load());
     }
 }
