@@ -15,7 +15,8 @@ import org.steelworks.gpu.generate.Sampling;
  *
  * @param samples whether tokens are drawn where nobody says how; else the most likely one is taken
  */
-public record GenerationDefaults(boolean samples, double temperature, int topK, double topP, double repetitionPenalty) {
+public record GenerationDefaults(
+        boolean samples, double temperature, int topK, double topP, double minP, double repetitionPenalty) {
     private static final String FILE = "generation_config.json";
     private static final int USUAL_TOP_K = 50;
 
@@ -28,13 +29,14 @@ public record GenerationDefaults(boolean samples, double temperature, int topK, 
             Optional<Double> temperature,
             Optional<Integer> topK,
             Optional<Double> topP,
+            Optional<Double> minP,
             Optional<Double> repetitionPenalty) {
         /** Nothing in particular. */
         public static final Wish NONE =
-                new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+                new Wish(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
         private boolean draws() {
-            return temperature.isPresent() || topK.isPresent() || topP.isPresent();
+            return temperature.isPresent() || topK.isPresent() || topP.isPresent() || minP.orElse(0.0) > 0;
         }
     }
 
@@ -49,6 +51,7 @@ public record GenerationDefaults(boolean samples, double temperature, int topK, 
                 config.path("temperature").asDouble(1),
                 config.path("top_k").asInt(USUAL_TOP_K),
                 config.path("top_p").asDouble(1),
+                config.path("min_p").asDouble(0),
                 config.path("repetition_penalty").asDouble(1));
     }
 
@@ -62,6 +65,7 @@ public record GenerationDefaults(boolean samples, double temperature, int topK, 
                 wish.temperature.orElse(temperature),
                 wish.topK.orElse(topK),
                 wish.topP.orElse(topP),
+                wish.minP.orElse(minP),
                 penalty,
                 seed,
                 adjustments);

@@ -20,7 +20,7 @@ public record Completion(List<Token> tokens, End end) {
 
     /** Why a completion ended. */
     public enum End {
-        /** The model wrote a stop token. */
+        /** The model wrote a stop token, or completed the text that its filter allows. */
         STOP_TOKEN,
         /** As many tokens as were asked for. */
         LENGTH,

@@ -34,7 +34,11 @@ final class DecodeState {
     /** Chooses a token after the logits of its place and tells the listener; gives why the text ends with it, if it does. */
     Optional<Completion.End> choose(float[] logits) {
         int written = length - promptLength;
-        int id = SamplingRule.next(logits, Arrays.copyOf(tokens, length), request.sampling(), written);
+        int[] context = Arrays.copyOf(tokens, length);
+        TokenFilter filter = request.filter().orElse(null);
+        int id = filter == null
+                ? SamplingRule.next(logits, context, request.sampling(), written)
+                : SamplingRule.next(logits, context, request.sampling(), written, filter.allowed());
         Optional<TopLogProbs> alternatives = request.alternatives() < 0
                 ? Optional.empty()
                 : Optional.of(TopLogProbs.of(logits, id, request.alternatives()));
@@ -43,7 +47,7 @@ final class DecodeState {
         }
         tokens[length++] = id;
         boolean wanted = listener.onToken(new Completion.Token(id, alternatives));
-        if (request.stopIds().contains(id)) {
+        if (request.stopIds().contains(id) || (filter != null && filter.accept(id))) {
             return Optional.of(Completion.End.STOP_TOKEN);
         }
         if (!wanted) {

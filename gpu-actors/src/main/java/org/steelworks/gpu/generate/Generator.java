@@ -2,6 +2,7 @@ package org.steelworks.gpu.generate;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -15,14 +16,26 @@ public final class Generator {
      * @param stopIds tokens after which it ends; they stay in the output
      * @param alternatives how many of the most likely tokens are told with each new one; negative for no probabilities at all
      * @param promptAlternatives the same for the tokens of the prompt
+     * @param filter restricts the tokens; a request with a filter serves one sequence only
      */
     public record Request(
-            int maxNewTokens, Sampling sampling, Set<Integer> stopIds, int alternatives, int promptAlternatives) {
+            int maxNewTokens,
+            Sampling sampling,
+            Set<Integer> stopIds,
+            int alternatives,
+            int promptAlternatives,
+            Optional<TokenFilter> filter) {
         public Request {
             if (maxNewTokens < (promptAlternatives < 0 ? 1 : 0)) {
                 throw new IllegalArgumentException("max_new_tokens " + maxNewTokens + " must be at least 1");
             }
             stopIds = Set.copyOf(stopIds);
+        }
+
+        /** Without a filter. */
+        public Request(
+                int maxNewTokens, Sampling sampling, Set<Integer> stopIds, int alternatives, int promptAlternatives) {
+            this(maxNewTokens, sampling, stopIds, alternatives, promptAlternatives, Optional.empty());
         }
 
         /** Without probabilities. */

@@ -1,55 +1,86 @@
 package org.steelworks.gpu.generate;
 
 import java.util.Arrays;
+import java.util.BitSet;
 
 /**
- * From the logits of one position to a token: repetition penalty, adjustments, temperature, top-k, top-p, softmax, draw, in this
- * order. The arithmetic is fp32 for logits, as in the original, and fp64 for probabilities, with {@link StrictMath}.
+ * From the logits of one position to a token: repetition penalty, adjustments, filter, temperature, top-k, top-p, min-p, softmax,
+ * draw, in this order. The arithmetic is fp32 for logits, as in the original, and fp64 for probabilities, with {@link StrictMath}.
+ * Among many tokens, {@link DrawEstimate} almost always finds the same result sooner. The given logits are never changed.
  */
 public final class SamplingRule {
     private static final double UNIT = 0x1.0p-53;
+    /** Up to this many tokens, the exact arithmetic costs less than an estimate. */
+    private static final int FEW = 128;
 
     private SamplingRule() {}
 
     /** The token after {@code context}, of which the last {@code draw} tokens were written and the others given. */
     public static int next(float[] logits, int[] context, Sampling sampling, int draw) {
-        float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
-        if (!sampling.adjustments().equals(Adjustments.NONE)) {
-            sampling.adjustments().apply(penalised, Arrays.copyOfRange(context, context.length - draw, context.length));
+        return pick(adjusted(logits, context, sampling, draw), sampling, uniform(sampling.seed(), draw));
+    }
+
+    /** The same among the {@code allowed} tokens, of which there must be at least one. */
+    static int next(float[] logits, int[] context, Sampling sampling, int draw, BitSet allowed) {
+        float[] adjusted = adjusted(logits, context, sampling, draw);
+        float[] masked = new float[logits.length];
+        Arrays.fill(masked, Float.NEGATIVE_INFINITY);
+        for (int from = allowed.nextSetBit(0); from >= 0; ) {
+            int to = allowed.nextClearBit(from);
+            System.arraycopy(adjusted, from, masked, from, to - from);
+            from = allowed.nextSetBit(to);
         }
+        int id = pick(masked, sampling, uniform(sampling.seed(), draw));
+        if (!allowed.get(id)) {
+            // logits that are not finite, or that overflow at a tiny temperature, have no distribution
+            id = largest(masked);
+        }
+        return allowed.get(id) ? id : allowed.nextSetBit(0);
+    }
+
+    /** The token that the random number {@code uniform} selects. */
+    static int pick(float[] logits, Sampling sampling, double uniform) {
         if (sampling.greedy()) {
-            return largest(penalised);
+            return largest(logits);
         }
-        return choose(filtered(penalised, sampling), uniform(sampling.seed(), draw));
+        float[] scaled = scaled(logits, sampling.temperature());
+        float largest = scaled[largest(scaled)];
+        if (!Float.isFinite(largest)) {
+            return 0;
+        }
+        if (!limits(sampling.topK(), scaled)) {
+            return draw(scaled, largest, sampling, uniform);
+        }
+        int[] ids = atLeast(scaled, kthLargest(scaled, sampling.topK()));
+        return ids.length == 0 ? 0 : ids[draw(gather(scaled, ids), largest, sampling, uniform)];
+    }
+
+    private static int draw(float[] scaled, float largest, Sampling sampling, double uniform) {
+        int estimated =
+                scaled.length > FEW ? DrawEstimate.choose(scaled, largest, sampling, uniform) : DrawEstimate.UNDECIDED;
+        return estimated != DrawEstimate.UNDECIDED ? estimated : choose(softmax(scaled, largest, sampling), uniform);
     }
 
     /** Probability of every token; exactly 0 for those left out. The temperature must not be 0. */
     static double[] probabilities(float[] logits, int[] context, Sampling sampling) {
-        return filtered(penalise(logits, context, sampling.repetitionPenalty()), sampling);
+        float[] scaled = scaled(adjusted(logits, context, sampling, 0), sampling.temperature());
+        int[] ids = atLeast(
+                scaled,
+                limits(sampling.topK(), scaled) ? kthLargest(scaled, sampling.topK()) : Float.NEGATIVE_INFINITY);
+        double[] kept = softmax(gather(scaled, ids), scaled[largest(scaled)], sampling);
+        double[] all = new double[scaled.length];
+        for (int i = 0; i < ids.length; i++) {
+            all[ids[i]] = kept[i];
+        }
+        return all;
     }
 
-    private static double[] filtered(float[] penalised, Sampling sampling) {
-        float[] scaled = penalised;
-        for (int i = 0; i < scaled.length; i++) {
-            scaled[i] = (float) (scaled[i] / sampling.temperature());
+    /** Copies the logits only if something changes them. */
+    private static float[] adjusted(float[] logits, int[] context, Sampling sampling, int draw) {
+        double penalty = sampling.repetitionPenalty();
+        if (penalty == 1 && sampling.adjustments().equals(Adjustments.NONE)) {
+            return logits;
         }
-        float largest = scaled[largest(scaled)];
-        boolean[] keep = new boolean[scaled.length];
-        float smallest = sampling.topK() > 0 && sampling.topK() < scaled.length
-                ? kthLargest(scaled, sampling.topK())
-                : Float.NEGATIVE_INFINITY;
-        int kept = 0;
-        for (int i = 0; i < scaled.length; i++) {
-            keep[i] = scaled[i] >= smallest;
-            kept += keep[i] ? 1 : 0;
-        }
-        if (sampling.topP() < 1) {
-            dropTail(scaled, keep, kept, largest, sampling.topP());
-        }
-        return softmax(scaled, keep, largest);
-    }
-
-    private static float[] penalise(float[] logits, int[] context, double penalty) {
         float[] result = logits.clone();
         if (penalty != 1) {
             for (int id : context) {
@@ -57,57 +88,128 @@ public final class SamplingRule {
                 result[id] = (float) (logit < 0 ? logit * penalty : logit / penalty);
             }
         }
+        sampling.adjustments().apply(result, Arrays.copyOfRange(context, context.length - draw, context.length));
         return result;
     }
 
+    private static float[] scaled(float[] logits, double temperature) {
+        if (temperature == 1) {
+            return logits;
+        }
+        float[] scaled = new float[logits.length];
+        for (int i = 0; i < scaled.length; i++) {
+            scaled[i] = (float) (logits[i] / temperature);
+        }
+        return scaled;
+    }
+
+    private static boolean limits(int topK, float[] logits) {
+        return topK > 0 && topK < logits.length;
+    }
+
+    /** Keeps the k largest values in a heap, whose root rejects most others with one comparison. NaN counts as largest. */
     private static float kthLargest(float[] values, int k) {
-        float[] sorted = values.clone();
-        Arrays.sort(sorted);
-        return sorted[sorted.length - k];
+        float[] heap = new float[k];
+        Arrays.fill(heap, Float.NEGATIVE_INFINITY);
+        float root = heap[0];
+        for (float value : values) {
+            if (value <= root || Float.compare(value, root) <= 0) {
+                continue;
+            }
+            int place = 0;
+            for (int child = 1; child < k; child = 2 * place + 1) {
+                if (child + 1 < k && Float.compare(heap[child + 1], heap[child]) < 0) {
+                    child++;
+                }
+                if (Float.compare(heap[child], value) >= 0) {
+                    break;
+                }
+                heap[place] = heap[child];
+                place = child;
+            }
+            heap[place] = value;
+            root = heap[0];
+        }
+        return root;
+    }
+
+    private static int[] atLeast(float[] values, float smallest) {
+        int[] ids = new int[FEW];
+        int count = 0;
+        for (int i = 0; i < values.length; i++) {
+            if (values[i] >= smallest) {
+                if (count == ids.length) {
+                    ids = Arrays.copyOf(ids, 2 * count);
+                }
+                ids[count++] = i;
+            }
+        }
+        return Arrays.copyOf(ids, count);
+    }
+
+    private static float[] gather(float[] values, int[] ids) {
+        float[] gathered = new float[ids.length];
+        for (int i = 0; i < ids.length; i++) {
+            gathered[i] = values[ids[i]];
+        }
+        return gathered;
+    }
+
+    /** The exact probabilities after top-p and min-p. */
+    private static double[] softmax(float[] scaled, float largest, Sampling sampling) {
+        double[] weights = new double[scaled.length];
+        for (int i = 0; i < scaled.length; i++) {
+            weights[i] = Float.isNaN(scaled[i]) ? 0 : StrictMath.exp((double) scaled[i] - largest);
+        }
+        if (sampling.topP() < 1) {
+            dropTail(scaled, weights, sampling.topP());
+        }
+        double reach = reach(sampling.minP());
+        double total = 0;
+        for (int i = 0; i < scaled.length; i++) {
+            if ((double) largest - scaled[i] > reach) {
+                weights[i] = 0;
+            }
+            total += weights[i];
+        }
+        for (int i = 0; i < scaled.length; i++) {
+            weights[i] /= total;
+        }
+        return weights;
     }
 
     /** Drops, from the least likely on, tokens whose cumulative probability is at most 1 - topP; one always stays. */
-    private static void dropTail(float[] scaled, boolean[] keep, int kept, float largest, double topP) {
-        long[] order = new long[kept];
+    private static void dropTail(float[] scaled, double[] weights, double topP) {
+        long[] order = new long[scaled.length];
         double total = 0;
         int n = 0;
         for (int i = 0; i < scaled.length; i++) {
-            if (keep[i]) {
-                order[n++] = (long) sortable(scaled[i]) << 32 | i;
-                total += StrictMath.exp((double) scaled[i] - largest);
+            if (weights[i] > 0) {
+                order[n++] = rank(scaled[i], i);
+                total += weights[i];
             }
         }
-        Arrays.sort(order);
+        Arrays.sort(order, 0, n);
         double cumulative = 0;
         for (int i = 0; i < n - 1; i++) {
             int id = (int) order[i];
-            cumulative += StrictMath.exp((double) scaled[id] - largest);
+            cumulative += weights[id];
             if (cumulative / total > 1 - topP) {
                 return;
             }
-            keep[id] = false;
+            weights[id] = 0;
         }
     }
 
-    /** An int that orders as the float does. */
-    private static int sortable(float value) {
-        int bits = Float.floatToIntBits(value);
-        return bits ^ (bits >> 31 & Integer.MAX_VALUE);
+    /** How far a logit may lie below the largest under min-p; infinite for 0. */
+    static double reach(double minP) {
+        return -StrictMath.log(minP);
     }
 
-    private static double[] softmax(float[] scaled, boolean[] keep, float largest) {
-        double[] probabilities = new double[scaled.length];
-        double total = 0;
-        for (int i = 0; i < scaled.length; i++) {
-            if (keep[i]) {
-                probabilities[i] = StrictMath.exp((double) scaled[i] - largest);
-                total += probabilities[i];
-            }
-        }
-        for (int i = 0; i < scaled.length; i++) {
-            probabilities[i] /= total;
-        }
-        return probabilities;
+    /** Orders tokens by logit, and equal logits by index. The low half is the index. */
+    static long rank(float logit, int index) {
+        int bits = Float.floatToIntBits(logit);
+        return (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | index;
     }
 
     /** The first token at which the sum of probabilities passes {@code uniform}. */
@@ -129,8 +231,10 @@ public final class SamplingRule {
     /** Index of the largest value; of equal ones the first. */
     static int largest(float[] values) {
         int best = 0;
+        float largest = values[0];
         for (int i = 1; i < values.length; i++) {
-            if (values[i] > values[best]) {
+            if (values[i] > largest) {
+                largest = values[i];
                 best = i;
             }
         }

@@ -27,7 +27,8 @@ public record TopLogProbs(double logProb, int[] ids, double[] logProbs) {
         double largest = logits[SamplingRule.largest(logits)];
         double sum = 0;
         for (float logit : logits) {
-            sum += StrictMath.exp(logit - largest);
+            double distance = largest - logit;
+            sum += distance > FastExp.REACH ? 0 : FastExp.ofMinus(distance);
         }
         double all = largest + StrictMath.log(sum);
         int[] ids = mostLikely(logits, Math.min(count, logits.length));

@@ -36,32 +36,30 @@ record SamplingParams(
     private static final int LONGEST_STOP = 1000;
     private static final double MOST_PENALTY = 2;
     private static final double MOST_BIAS = 100;
-    private static final Set<String> NOTHING = Set.of("[]", "{}", "false", "\"none\"", "\"auto\"");
 
     static SamplingParams of(Fields fields, int vocabulary) {
         boolean stream = fields.flag("stream");
         boolean usage = fields.node("stream_options")
                 .map(node -> {
-                    if (!stream) {
-                        throw ApiError.invalid("stream_options", "stream_options is only for \"stream\": true");
-                    }
                     Fields options = Fields.inside(node, "stream_options");
                     boolean wanted = options.flag("include_usage");
-                    options.ignore("include_obfuscation").refuseOthers();
+                    options.ignore("include_obfuscation")
+                            .refuse("continuous_usage_stats", "usage comes in the last event", Set.of("false"))
+                            .refuseOthers();
                     return wanted;
                 })
                 .orElse(false);
-        fields.ignore("user", "safety_identifier", "metadata", "prompt_cache_key")
-                .refuse("store", "the server stores no completions", NOTHING)
-                .refuse("service_tier", "there is only one service tier", Set.of("\"auto\"", "\"default\""));
+        NeutralFields.check(fields);
         return new SamplingParams(
                 fields.whole("n", 1, MOST_CHOICES).orElse(1L).intValue(),
                 mostTokens(fields),
                 new GenerationDefaults.Wish(
                         fields.number("temperature", 0, 100),
                         fields.whole("top_k", -1, Integer.MAX_VALUE).map(k -> (int) Math.max(0, k)),
-                        fields.number("top_p", Double.MIN_VALUE, 1),
-                        fields.number("repetition_penalty", Double.MIN_VALUE, 100)),
+                        // 0 keeps only the most likely token
+                        fields.number("top_p", 0, 1).map(p -> Math.max(p, Double.MIN_VALUE)),
+                        fields.number("min_p", 0, 1),
+                        repetitionPenalty(fields)),
                 new Adjustments(
                         fields.number("frequency_penalty", -MOST_PENALTY, MOST_PENALTY)
                                 .orElse(0.0),
@@ -74,8 +72,28 @@ record SamplingParams(
                 usage);
     }
 
+    /** llama.cpp and Ollama call it {@code repeat_penalty}. */
+    private static Optional<Double> repetitionPenalty(Fields fields) {
+        Optional<Double> own = fields.number("repetition_penalty", Double.MIN_VALUE, 100);
+        Optional<Double> alias = fields.number("repeat_penalty", Double.MIN_VALUE, 100);
+        if (own.isPresent() && alias.isPresent() && !own.equals(alias)) {
+            throw ApiError.invalid(
+                    "repeat_penalty",
+                    "repeat_penalty " + alias.get() + " and repetition_penalty " + own.get()
+                            + " differ: give one of them");
+        }
+        Optional<Double> penalty = own.or(() -> alias);
+        if (penalty.orElse(1.0) != 1) {
+            fields.refuse("repeat_last_n", "the penalty applies to the whole context", Set.of("-1"));
+        }
+        fields.ignore("repeat_last_n");
+        return penalty;
+    }
+
     private static OptionalLong mostTokens(Fields fields) {
-        OptionalLong old = optional(fields.whole("max_tokens", 0, Integer.MAX_VALUE));
+        // clients of llama.cpp send -1 for no limit
+        OptionalLong old =
+                optional(fields.whole("max_tokens", -1, Integer.MAX_VALUE).filter(most -> most >= 0));
         OptionalLong given = optional(fields.whole("max_completion_tokens", 0, Integer.MAX_VALUE));
         if (old.isPresent() && given.isPresent() && old.getAsLong() != given.getAsLong()) {
             throw ApiError.invalid(
@@ -113,7 +131,7 @@ record SamplingParams(
         fields.node("stop").ifPresent(node -> {
             if (node.isArray()) {
                 node.forEach(one -> stops.add(stop(one)));
-            } else {
+            } else if (!"".equals(node.textValue())) {
                 stops.add(stop(node));
             }
         });

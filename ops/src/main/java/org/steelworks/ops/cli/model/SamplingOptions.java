@@ -34,6 +34,12 @@ final class SamplingOptions {
     private Double topP;
 
     @Option(
+            names = "--min-p",
+            paramLabel = "P",
+            description = "Min-p sampling: keep the tokens that are at least P times as likely as the most likely one.")
+    private Double minP;
+
+    @Option(
             names = "--repetition-penalty",
             paramLabel = "X",
             description = "Penalty for tokens that have already occurred. 1 turns it off.")
@@ -43,11 +49,11 @@ final class SamplingOptions {
     private long seed;
 
     Sampling of(Path model) throws IOException {
-        if (greedy && (temperature != null || topK != null || topP != null)) {
+        if (greedy && (temperature != null || topK != null || topP != null || minP != null)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--greedy picks the most likely token, so it cannot be combined with --temperature, --top-k"
-                            + " or --top-p");
+                    "--greedy picks the most likely token, so it cannot be combined with --temperature, --top-k,"
+                            + " --top-p or --min-p");
         }
         if (greedy) {
             return new Sampling(0, 0, 1, repetitionPenalty == null ? 1 : repetitionPenalty, seed);
@@ -56,6 +62,7 @@ final class SamplingOptions {
                 Optional.ofNullable(temperature),
                 Optional.ofNullable(topK),
                 Optional.ofNullable(topP),
+                Optional.ofNullable(minP),
                 Optional.ofNullable(repetitionPenalty));
         return GenerationDefaults.of(model).sampling(wish, seed, Adjustments.NONE);
     }

@@ -128,12 +128,7 @@ final class Stages {
             List<String> samples = new ArrayList<>();
             for (String prompt : prompts) {
                 // with one seed, all samples would draw the same random numbers
-                Sampling own = new Sampling(
-                        sampling.temperature(),
-                        sampling.topK(),
-                        sampling.topP(),
-                        sampling.repetitionPenalty(),
-                        sampling.seed() + samples.size());
+                Sampling own = sampling.withSeed(sampling.seed() + samples.size());
                 TextGenerator.Settings settings = new TextGenerator.Settings(SAMPLE_TOKENS, own, writer.usualStops());
                 samples.add(prompt
                         + writer.complete(prompt, settings, piece -> {}, () -> false)

@@ -122,7 +122,7 @@ public final class AnswerSampler {
         Sampling like = settings.sampling();
         for (int answer = 0; answer < settings.completions(); answer++) {
             long seed = (like.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
-            Sampling own = new Sampling(like.temperature(), like.topK(), like.topP(), like.repetitionPenalty(), seed);
+            Sampling own = like.withSeed(seed);
             Written one = new Written(all);
             written.add(one);
             generator.begin(prompt, new Generator.Request(settings.newTokens(), own, ends), one, () -> false);

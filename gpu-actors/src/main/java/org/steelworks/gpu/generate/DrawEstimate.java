@@ -1,0 +1,125 @@
+package org.steelworks.gpu.generate;
+
+import java.util.stream.LongStream;
+
+/**
+ * Predicts the token that the exact arithmetic of {@link SamplingRule} draws, without sorting and without {@link StrictMath}.
+ *
+ * <p>Top-p and the draw each compare a partial sum of weights, as a share of their total, with a threshold. The total is at
+ * least 1. The estimated share is within 2 × {@link FastExp#ERROR} of the true one, plus rounding. Rounding and the weights
+ * that count as 0 move the estimated and the exact share by less than 2^-51 per token each. A decision is accepted only if
+ * the sums before and after the token are further than that margin from the threshold, so the exact arithmetic must agree.
+ */
+final class DrawEstimate {
+    /** A threshold lies within the margin: only the exact arithmetic can decide. */
+    static final int UNDECIDED = -1;
+
+    private static final int BLOCK = 256;
+
+    private final float[] scaled;
+    private final double largest;
+    private final double margin;
+    /** Tokens further below the largest logit have no weight. */
+    private double reach = FastExp.REACH;
+    /** Tokens of a lower {@link SamplingRule#rank} have no weight. */
+    private long lowestRank = Long.MIN_VALUE;
+
+    private DrawEstimate(float[] scaled, float largest) {
+        this.scaled = scaled;
+        this.largest = largest;
+        this.margin = 4 * FastExp.ERROR + scaled.length * 0x1.0p-49;
+    }
+
+    /** The index of the drawn token, or {@link #UNDECIDED}. {@code largest} is the largest of the logits, and finite. */
+    static int choose(float[] scaled, float largest, Sampling sampling, double uniform) {
+        DrawEstimate estimate = new DrawEstimate(scaled, largest);
+        if (sampling.topP() < 1 && !estimate.dropTail(sampling.topP())) {
+            return UNDECIDED;
+        }
+        estimate.reach = Math.min(estimate.reach, SamplingRule.reach(sampling.minP()));
+        return estimate.draw(uniform);
+    }
+
+    /** Finds the least likely token that top-p keeps. Only the tokens that share its table cell are sorted. */
+    private boolean dropTail(double topP) {
+        double[] masses = new double[FastExp.CELLS];
+        for (float logit : scaled) {
+            double distance = largest - logit;
+            if (distance <= FastExp.REACH) {
+                masses[FastExp.cell(distance)] += FastExp.ofMinus(distance);
+            }
+        }
+        double total = sum(masses);
+        double threshold = (1 - topP) * total;
+        double below = 0;
+        int cell = masses.length - 1;
+        while (cell > 0 && below + masses[cell] <= threshold) {
+            below += masses[cell--];
+        }
+        long[] ranks = ranksIn(cell);
+        for (int i = 0; i < ranks.length; i++) {
+            double distance = largest - scaled[(int) ranks[i]];
+            double after = below + FastExp.ofMinus(distance);
+            boolean mostLikely = cell == 0 && i == ranks.length - 1;
+            if (mostLikely || after > threshold) {
+                lowestRank = ranks[i];
+                reach = distance;
+                return below < threshold - margin * total && (mostLikely || after > threshold + margin * total);
+            }
+            below = after;
+        }
+        return false;
+    }
+
+    private long[] ranksIn(int cell) {
+        LongStream.Builder ranks = LongStream.builder();
+        for (int i = 0; i < scaled.length; i++) {
+            double distance = largest - scaled[i];
+            if (FastExp.cell(distance) == cell && distance <= FastExp.REACH) {
+                ranks.add(SamplingRule.rank(scaled[i], i));
+            }
+        }
+        return ranks.build().sorted().toArray();
+    }
+
+    private int draw(double uniform) {
+        double[] blocks = new double[(scaled.length + BLOCK - 1) / BLOCK];
+        for (int block = 0; block < blocks.length; block++) {
+            blocks[block] = mass(block * BLOCK, Math.min(scaled.length, (block + 1) * BLOCK));
+        }
+        double total = sum(blocks);
+        double threshold = uniform * total;
+        double before = 0;
+        int block = 0;
+        while (block < blocks.length - 1 && before + blocks[block] <= threshold) {
+            before += blocks[block++];
+        }
+        for (int i = block * BLOCK; i < scaled.length; i++) {
+            double after = before + mass(i, i + 1);
+            if (after > threshold) {
+                return before < threshold - margin * total && after > threshold + margin * total ? i : UNDECIDED;
+            }
+            before = after;
+        }
+        return UNDECIDED;
+    }
+
+    private double mass(int from, int to) {
+        double mass = 0;
+        for (int i = from; i < to; i++) {
+            double distance = largest - scaled[i];
+            if (distance <= reach && SamplingRule.rank(scaled[i], i) >= lowestRank) {
+                mass += FastExp.ofMinus(distance);
+            }
+        }
+        return mass;
+    }
+
+    private static double sum(double[] values) {
+        double sum = 0;
+        for (double value : values) {
+            sum += value;
+        }
+        return sum;
+    }
+}

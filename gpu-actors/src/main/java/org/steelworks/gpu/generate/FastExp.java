@@ -1,0 +1,38 @@
+package org.steelworks.gpu.generate;
+
+import java.util.stream.IntStream;
+
+/**
+ * The exponential function for softmax weights, from a table and a cubic polynomial. It uses only IEEE additions and
+ * multiplications, so its bits are the same on every JDK and CPU.
+ */
+final class FastExp {
+    /** Weights at a greater distance count as 0. Each is below 5e-18. */
+    static final double REACH = 40;
+
+    private static final int STEPS = 64;
+
+    /** The number of table cells. */
+    static final int CELLS = (int) (REACH * STEPS) + 1;
+
+    /** Bounds the relative error: the first omitted term is at most (1/128)^4 / 24 = 1.6e-10. */
+    static final double ERROR = 2e-10;
+
+    private static final double[] TABLE = IntStream.range(0, CELLS)
+            .mapToDouble(cell -> StrictMath.exp(-cell / (double) STEPS))
+            .toArray();
+
+    private FastExp() {}
+
+    /** The table cell of a distance from 0 to {@link #REACH}. It never decreases as the distance grows. */
+    static int cell(double distance) {
+        return (int) (distance * STEPS + 0.5);
+    }
+
+    /** {@code exp(-distance)}, for a distance from 0 to {@link #REACH}. */
+    static double ofMinus(double distance) {
+        int cell = cell(distance);
+        double rest = cell * (1.0 / STEPS) - distance;
+        return TABLE[cell] * ((1 + rest) + rest * rest * (0.5 + rest * (1.0 / 6)));
+    }
+}

@@ -1,0 +1,117 @@
+package org.steelworks.gpu.generate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** The sampler must choose the tokens of {@link SortingSampler}. */
+class SamplingEquivalenceTest {
+    private static final double[] TEMPERATURES = {0, 1, 1, 1, 0.7, 0.05, 3, 1e-42};
+    private static final int[] TOP_KS = {0, 0, 0, 1, 50, 300, 100_000};
+    private static final double[] TOP_PS = {1, 1, 0.9, 0.5, 0.999, 1 - 1e-13, 1e-4, Double.MIN_VALUE};
+    private static final float[] SPECIAL = {Float.NaN, Float.POSITIVE_INFINITY, Float.NEGATIVE_INFINITY, -0f, 0f};
+
+    private static float[] logits(Random random) {
+        float[] logits = new float[1 + random.nextInt(random.nextBoolean() ? 40 : 1500)];
+        double spread = new double[] {0, 0.01, 1, 4, 30, 400}[random.nextInt(6)];
+        int kind = random.nextInt(6);
+        for (int i = 0; i < logits.length; i++) {
+            logits[i] = (float) (random.nextGaussian() * spread);
+            if (kind == 0) {
+                logits[i] = Math.round(logits[i]);
+            } else if (kind == 1 && random.nextInt(10) > 0) {
+                logits[i] = Float.NEGATIVE_INFINITY;
+            } else if (kind == 2 && random.nextInt(logits.length) < 2) {
+                logits[i] = SPECIAL[random.nextInt(SPECIAL.length)];
+            }
+        }
+        return logits;
+    }
+
+    private static Sampling sampling(Random random) {
+        return new Sampling(
+                TEMPERATURES[random.nextInt(TEMPERATURES.length)],
+                TOP_KS[random.nextInt(TOP_KS.length)],
+                TOP_PS[random.nextInt(TOP_PS.length)],
+                random.nextBoolean() ? 1 : 1.3,
+                random.nextLong(),
+                random.nextInt(4) > 0 ? Adjustments.NONE : new Adjustments(0.4, -0.2, Map.of(0, 2.0)));
+    }
+
+    @Test
+    void shouldChooseTheSameTokenAndLeaveTheLogitsUnchanged() {
+        Random random = new Random(1);
+        for (int i = 0; i < 12_000; i++) {
+            float[] logits = logits(random);
+            float[] given = logits.clone();
+            int[] context = random.ints(6, 0, logits.length).toArray();
+            Sampling sampling = sampling(random);
+
+            assertThat(SamplingRule.next(given, context, sampling, i % 7))
+                    .as("case %d, %s", i, sampling)
+                    .isEqualTo(SortingSampler.next(logits, context, sampling, i % 7));
+            assertThat(Arrays.equals(given, logits)).isTrue();
+        }
+    }
+
+    @Test
+    void shouldChooseTheSameTokenNextToEveryBoundary() {
+        Random random = new Random(2);
+        for (int i = 0; i < 400; i++) {
+            float[] logits = logits(random);
+            Sampling sampling = new Sampling(1, 0, i % 2 == 0 ? 1 : 0.5, 1, 0);
+            double[] probabilities = SortingSampler.probabilities(logits, new int[0], sampling);
+            double boundary = 0;
+            for (int id = random.nextInt(logits.length); id >= 0; id--) {
+                boundary += probabilities[id];
+            }
+            for (double offset : new double[] {0, 1e-16, -1e-16, 1e-11, -1e-11, 1e-9, -1e-9, 1e-7, -1e-7}) {
+                double uniform = Math.min(Math.nextDown(1.0), Math.max(0, boundary + offset));
+                assertThat(SamplingRule.pick(logits, sampling, uniform))
+                        .isEqualTo(SortingSampler.choose(probabilities, uniform));
+            }
+        }
+    }
+
+    @Test
+    void shouldStayWithinTheStatedErrorOfTheExponential() {
+        double worst = 0;
+        for (int i = 0; i <= 40 * 1024; i++) {
+            worst = Math.max(worst, Math.abs(FastExp.ofMinus(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
+        }
+        assertThat(worst).isLessThan(FastExp.ERROR);
+    }
+
+    @Test
+    void shouldKeepTokensThatReachMinP() {
+        float[] logits = new float[1000];
+        logits[3] = (float) Math.log(100);
+        logits[500] = (float) Math.log(21);
+        logits[900] = (float) Math.log(19);
+        Sampling sampling = new Sampling(1, 0, 1, 0.2, 1, 0, Adjustments.NONE);
+
+        // fp32 logits have a relative error of 6e-8
+        assertThat(SamplingRule.probabilities(logits, new int[0], sampling)[3]).isCloseTo(100 / 121.0, within(1e-6));
+        assertThat(SamplingRule.pick(logits, sampling, 0.82)).isEqualTo(3);
+        assertThat(SamplingRule.pick(logits, sampling, 0.83)).isEqualTo(500);
+        assertThat(SamplingRule.pick(logits, sampling, 0.999)).isEqualTo(500);
+    }
+
+    @Test
+    void shouldChooseOnlyAllowedTokens() {
+        Random random = new Random(3);
+        for (int i = 0; i < 1000; i++) {
+            float[] logits = logits(random);
+            BitSet allowed = new BitSet();
+            random.ints(1 + random.nextInt(5), 0, logits.length).forEach(allowed::set);
+
+            assertThat(allowed.get(SamplingRule.next(logits, new int[0], sampling(random), 0, allowed)))
+                    .isTrue();
+        }
+    }
+}
