@@ -10,12 +10,16 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatMlRule;
+import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.OwnTemplate;
 import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.ToolSupport;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -29,15 +33,14 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 public final class ChatPrompt {
     private final Tokenizer tokenizer;
-    private final Function<List<ChatMessage>, MarkedText> format;
+    private final Format format;
     private final SpelledTokens tokens;
     private final OptionalInt end;
 
-    private ChatPrompt(
-            Tokenizer tokenizer,
-            Function<List<ChatMessage>, MarkedText> format,
-            SpelledTokens tokens,
-            OptionalInt end) {
+    /** @param template the Jinja source, or empty */
+    private record Format(Function<ChatRequest, MarkedText> render, Optional<CallFormat> calls, String template) {}
+
+    private ChatPrompt(Tokenizer tokenizer, Format format, SpelledTokens tokens, OptionalInt end) {
         this.tokenizer = tokenizer;
         this.format = format;
         this.tokens = tokens;
@@ -58,7 +61,7 @@ public final class ChatPrompt {
         Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
         if (text.isEmpty()) {
             if (special.containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
-                return chatMl(tokenizer, ChatTemplate.STEEL, special);
+                return chatMl(tokenizer, request -> render(ChatTemplate.STEEL, request), "", special);
             }
             throw new InvalidTokenizer(tokenizer
                     + " has no chat template: the model completes text and cannot chat; pass a plain prompt without"
@@ -66,14 +69,21 @@ public final class ChatPrompt {
         }
         OwnTemplate own = read(text.get());
         Optional<ChatTemplate> known = ChatMlRule.decide(own);
+        ToolSupport support = ToolSupport.of(own);
+        Function<ChatRequest, MarkedText> program =
+                request -> own.write(support.adapt(request), true, LocalDateTime.now(clock));
         if (known.isPresent()) {
-            return chatMl(tokenizer, known.get(), special);
+            return chatMl(
+                    tokenizer,
+                    request -> own.reactsTo(request.options()) ? program.apply(request) : render(known.get(), request),
+                    text.get().text(),
+                    special);
         }
         SpelledTokens tokens = new SpelledTokens(special);
         Integer end = tokenizer.special().byText().get(tokens.first(own.behindAnswer()));
         return new ChatPrompt(
                 tokenizer,
-                conversation -> own.write(conversation, true, LocalDateTime.now(clock)),
+                new Format(program, support.calling(), text.get().text()),
                 tokens,
                 end == null ? tokenizer.special().eos() : OptionalInt.of(end));
     }
@@ -88,12 +98,18 @@ public final class ChatPrompt {
         }
     }
 
-    private static ChatPrompt chatMl(Tokenizer tokenizer, ChatTemplate format, Set<String> special) {
+    private static MarkedText render(ChatTemplate format, ChatRequest request) {
+        return format.markedPrompt(
+                request.tools() == null ? request.messages() : format.withSystem(request.messages(), request.tools()));
+    }
+
+    private static ChatPrompt chatMl(
+            Tokenizer tokenizer, Function<ChatRequest, MarkedText> render, String template, Set<String> special) {
         special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         int[] end = tokenizer.encode(ChatTemplate.END);
         return new ChatPrompt(
                 tokenizer,
-                format::markedPrompt,
+                new Format(render, Optional.of(CallFormat.PLAIN), template),
                 new SpelledTokens(special),
                 end.length == 1 ? OptionalInt.of(end[0]) : OptionalInt.empty());
     }
@@ -104,8 +120,17 @@ public final class ChatPrompt {
      * @throws RefusedConversation where the template does not take this conversation; the message is for who sent it
      */
     public int[] ids(List<ChatMessage> conversation) {
+        return ids(new ChatRequest(conversation));
+    }
+
+    /**
+     * The same with tools and template options.
+     *
+     * @throws RefusedConversation as the other
+     */
+    public int[] ids(ChatRequest request) {
         try {
-            return tokens.cut(format.apply(conversation)).stream()
+            return tokens.cut(format.render.apply(request)).stream()
                     .flatMapToInt(piece -> IntStream.of(
                             piece.isLiteral()
                                     ? tokenizer.encodeLiterally(piece.text())
@@ -120,5 +145,17 @@ public final class ChatPrompt {
     /** The token that ends an answer; empty where there is none. */
     public OptionalInt end() {
         return end;
+    }
+
+    /** How the model writes a tool call; empty if its template has a format that cannot be parsed. */
+    public Optional<CallFormat> callFormat() {
+        return format.calls;
+    }
+
+    /** Whether the template's source names a variable. */
+    public boolean mentions(String option) {
+        return Pattern.compile("\\b" + Pattern.quote(option) + "\\b")
+                .matcher(format.template)
+                .find();
     }
 }

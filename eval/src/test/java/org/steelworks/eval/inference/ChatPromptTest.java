@@ -3,6 +3,9 @@ package org.steelworks.eval.inference;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,13 +13,21 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.fixture.TinyModel;
+import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
@@ -117,5 +128,67 @@ class ChatPromptTest {
                     .isInstanceOf(InvalidTokenizer.class)
                     .hasMessageContaining("has no chat template");
         }
+    }
+
+    private static ChatRequest roundTrip(String key) {
+        JsonNode arguments = JsonNodeFactory.instance.objectNode().put(key, 1);
+        ArrayNode tools = JsonNodeFactory.instance.arrayNode();
+        tools.addObject().put(key, "f");
+        return new ChatRequest(
+                List.of(
+                        new ChatMessage("user", "Q"),
+                        new ChatMessage("assistant", "", List.of(new ToolCall("f", arguments))),
+                        new ChatMessage("tool", "R")),
+                tools,
+                Map.of());
+    }
+
+    @Test
+    void shouldGiveToolsToATemplateThatRendersThem() throws IOException {
+        ChatPrompt prompt = prompt(
+                "{{ tools | tojson if tools }}{% for m in messages %}[{{ m.role }}]{{ m.content }}"
+                        + "{% for c in m.tool_calls %}<call>{{ c.function | tojson }}</call>{% endfor %}{{ eos_token }}{% endfor %}");
+
+        assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
+                .isEqualTo(
+                        "[{\"k\": \"f\"}][user]Q[assistant]<call>{\"name\": \"f\", \"arguments\": {\"k\": 1}}</call>[tool]R");
+        assertThat(prompt.callFormat()).contains(new CallFormat("<call>{\"name\": ", ", \"arguments\": ", "}</call>"));
+        assertThat(prompt.ids(roundTrip("<|im_start|>"))).doesNotContain(START);
+    }
+
+    @Test
+    void shouldWriteToolsAsTextIfTheTemplateWouldDropThem() throws IOException {
+        ChatPrompt prompt = prompt("{% for m in messages %}{% if m.role != 'tool' %}[{{ m.role }}]{{ m.content }}"
+                + "{{ eos_token }}{% endif %}{% endfor %}");
+
+        assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
+                .startsWith("[user]# Tools\n\n<tools>\n{\"k\":\"f\"}\n</tools>")
+                .endsWith("\n\nQ[assistant]<tool_call>\n{\"name\":\"f\",\"arguments\":{\"k\":1}}\n</tool_call>"
+                        + "[user]<tool_response>\nR\n</tool_response>");
+        assertThat(prompt.callFormat()).contains(CallFormat.PLAIN);
+    }
+
+    @Test
+    void shouldWriteToolsInChatMlAsTheTemplateOfFineTuningDoes() throws IOException {
+        String qwen = TemplateRule.trained("qwen", null, Optional.empty())
+                .orElseThrow()
+                .text();
+        ChatRequest request = roundTrip("k");
+
+        assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
+                .isEqualTo(OwnTemplate.of(qwen, Map.of())
+                        .write(new Talk(request.messages(), request.tools(), Talk.Form.ROLES), true)
+                        .toString());
+    }
+
+    @Test
+    void shouldGiveOptionsToTheTemplate() throws IOException {
+        ChatPrompt prompt = prompt("{{ messages[0].content }}{{ '!' if enable_thinking is false }}");
+        Map<String, JsonNode> off = Map.of("enable_thinking", JsonNodeFactory.instance.booleanNode(false));
+
+        assertThat(tokenizer.decode(
+                        prompt.ids(new ChatRequest(List.of(new ChatMessage("user", "a")), null, off)), false))
+                .isEqualTo("a!");
+        assertThat(text(prompt, "a")).isEqualTo("a");
     }
 }

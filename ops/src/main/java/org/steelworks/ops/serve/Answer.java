@@ -3,6 +3,7 @@ package org.steelworks.ops.serve;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -12,6 +13,7 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.text.chat.CallFormat;
 
 /** All texts that one request asks for, from the moment they are wanted. */
 final class Answer {
@@ -43,6 +45,8 @@ final class Answer {
     void begin(Choice.Reader reader) {
         long seed = order.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
+        Optional<CallFormat> calls = order.tools().callable().isEmpty() ? Optional.empty() : model.callFormat();
+        Set<Integer> tags = calls.isPresent() || order.grammar().isPresent() ? model.callTags() : Set.of();
         for (int number = 0; number < order.answers(); number++) {
             int[] prompt = order.prompts().get(number / order.wishes().choices());
             boolean continues =
@@ -52,9 +56,10 @@ final class Answer {
                     model.tokenizer(),
                     continues,
                     stops,
+                    tags,
                     order.wishes().stops(),
                     order.alternatives() >= 0,
-                    reader));
+                    calls.isEmpty() ? reader : new CallReader(number, order.tools(), calls.get(), reader)));
         }
         for (int number = 0; number < choices.size(); number++) {
             begin(number, seed + number % order.wishes().choices());
@@ -75,8 +80,13 @@ final class Answer {
         }
         Sampling sampling = model.defaults()
                 .sampling(order.wishes().sampling(), seed, order.wishes().adjustments());
-        Generator.Request request =
-                new Generator.Request(most, sampling, stops, order.alternatives(), scored ? order.alternatives() : -1);
+        Generator.Request request = new Generator.Request(
+                most,
+                sampling,
+                stops,
+                order.alternatives(),
+                scored ? order.alternatives() : -1,
+                order.grammar().map(grammar -> new GrammarFilter(grammar, model, stops)));
         WritingListener listener = scored ? new Echoing(choice, prompt) : choice;
         try {
             model.generator().begin(prompt, request, listener, () -> ended || gone.getAsBoolean());

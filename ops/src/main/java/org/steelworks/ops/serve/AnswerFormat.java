@@ -11,13 +11,26 @@ interface AnswerFormat {
      *
      * @param tokens empty where nobody asked for probabilities
      */
-    record Text(String text, List<WrittenToken> tokens, String reason) {}
+    record Text(String text, List<WrittenToken> tokens, List<Call> calls, String reason) {}
+
+    /**
+     * A tool call of an answer.
+     *
+     * @param index among the calls of that answer
+     * @param arguments the text of a JSON object
+     */
+    record Call(int index, String id, String name, String arguments) {}
 
     /** The event with which a stream's answer begins, or null where it begins with its text. */
     ObjectNode opening(int choice);
 
     /** An event with more of an answer. */
     ObjectNode piece(int choice, String text, List<WrittenToken> tokens);
+
+    /** An event with a whole tool call. */
+    default ObjectNode call(int choice, Call call) {
+        throw new IllegalStateException("only a chat has tool calls");
+    }
 
     /** An event that says why an answer ended. */
     ObjectNode end(int choice, String reason);

@@ -4,13 +4,16 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.steelworks.gpu.generate.TopLogProbs;
+import org.steelworks.ops.node.http.Call;
 
 /**
  * Answers of {@code /v1/chat/completions}.
  *
  * @param thoughts whether probabilities were asked for
+ * @param legacy whether a call is sent as {@code function_call}
  */
-record ChatFormat(String id, long created, String model, TokenLabels labels, boolean thoughts) implements AnswerFormat {
+record ChatFormat(String id, long created, String model, TokenLabels labels, boolean thoughts, boolean legacy)
+        implements AnswerFormat {
 
     @Override
     public ObjectNode empty() {
@@ -37,6 +40,28 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
+    public ObjectNode call(int choice, Call call) {
+        ObjectNode body = empty();
+        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
+        add(call, one.putObject("delta"), true);
+        one.putNull("logprobs").putNull("finish_reason");
+        return body;
+    }
+
+    private void add(Call call, ObjectNode message, boolean indexed) {
+        ObjectNode function = message.objectNode().put("name", call.name()).put("arguments", call.arguments());
+        if (legacy) {
+            message.set("function_call", function);
+            return;
+        }
+        ObjectNode entry = message.withArray("tool_calls").addObject();
+        if (indexed) {
+            entry.put("index", call.index());
+        }
+        entry.put("id", call.id()).put("type", "function").set("function", function);
+    }
+
+    @Override
     public ObjectNode end(int choice, String reason) {
         ObjectNode body = empty();
         ObjectNode one = body.withArray("choices").addObject().put("index", choice);
@@ -51,10 +76,11 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
         for (int i = 0; i < texts.size(); i++) {
             Text text = texts.get(i);
             ObjectNode one = body.withArray("choices").addObject().put("index", i);
-            one.putObject("message")
+            ObjectNode message = one.putObject("message")
                     .put("role", "assistant")
-                    .put("content", text.text())
+                    .put("content", text.text().isEmpty() && !text.calls().isEmpty() ? null : text.text())
                     .putNull("refusal");
+            text.calls().forEach(call -> add(call, message, false));
             probabilities(one, text.tokens());
             one.put("finish_reason", text.reason());
         }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.serve;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +19,15 @@ final class Choice implements WritingListener {
         /** The answer grows; {@code tokens} are those that begin in what was given so far. */
         void grow(int choice, String text, List<WrittenToken> tokens);
 
-        /** @param reason {@code stop} or {@code length} */
+        /** The answer calls a function. */
+        void call(int choice, AnswerFormat.Call call);
+
+        /** False ends the answer. */
+        default boolean wantsMore() {
+            return true;
+        }
+
+        /** @param reason the value of {@code finish_reason} */
         void end(int choice, String reason);
 
         void fail(RuntimeException cause);
@@ -27,6 +36,7 @@ final class Choice implements WritingListener {
     private final int number;
     private final Tokenizer tokenizer;
     private final Set<Integer> stopIds;
+    private final Set<Integer> tagIds;
     private final boolean thoughts;
     private final Reader reader;
     private final TokenText text;
@@ -43,6 +53,7 @@ final class Choice implements WritingListener {
      *
      * @param continues whether it continues a text, so that a space before its first word counts
      * @param stopIds tokens that end it and have no text
+     * @param tagIds special tokens that keep their text, because they mark tool calls
      * @param thoughts whether the reader wants to know of single tokens
      */
     Choice(
@@ -50,12 +61,14 @@ final class Choice implements WritingListener {
             Tokenizer tokenizer,
             boolean continues,
             Set<Integer> stopIds,
+            Set<Integer> tagIds,
             List<String> stops,
             boolean thoughts,
             Reader reader) {
         this.number = number;
         this.tokenizer = tokenizer;
         this.stopIds = stopIds;
+        this.tagIds = tagIds;
         this.thoughts = thoughts;
         this.reader = reader;
         this.text = continues ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true);
@@ -91,10 +104,12 @@ final class Choice implements WritingListener {
         if (thoughts) {
             waiting.add(new WrittenToken(token.id(), length, token.alternatives()));
         }
-        if (!stopIds.contains(token.id())) {
+        if (tagIds.contains(token.id())) {
+            write(text.end() + new String(tokenizer.bytes(token.id()), StandardCharsets.UTF_8));
+        } else if (!stopIds.contains(token.id())) {
             write(text.add(token.id()));
         }
-        return !stops.found();
+        return !stops.found() && reader.wantsMore();
     }
 
     private void write(String piece) {

@@ -80,8 +80,10 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
     }
 
     private CompletionStage<HttpResponse> streamed(Job job, Answer answer, Client client, Runnable ended) {
+        // the token that completes a call may bring the call and text on both sides of it
+        int perToken = job.order.tools().callable().isEmpty() ? 1 : 3;
         long events = job.order.mostTokens().stream()
-                        .mapToLong(most -> most + MORE_EVENTS)
+                        .mapToLong(most -> (long) perToken * most + MORE_EVENTS)
                         .sum()
                 * job.order.wishes().choices();
         Pair<BoundedSourceQueue<ByteString>, Source<ByteString, NotUsed>> queue =

@@ -9,12 +9,15 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** The fields of a request's JSON. A field that is null counts as absent; one that nobody asked for is refused by name. */
 final class Fields {
     private static final int DEEPEST = 64;
+    private static final Set<String> EMPTY = Set.of("{}", "false", "\"none\"", "\"auto\"", "\"text\"");
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxNestingDepth(DEEPEST)
@@ -61,6 +64,45 @@ final class Fields {
             throw ApiError.invalid(name, name + " must be an object, not " + kind(node));
         }
         return new Fields(node, name + ".");
+    }
+
+    /** The JSON that a string holds; empty if it holds none. */
+    static Optional<JsonNode> parse(String text) {
+        try {
+            return Optional.of(JSON.readTree(text));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The fields of an object that must be present. */
+    Fields object(String name) {
+        return inside(node(name).orElseThrow(() -> ApiError.invalid(at(name), at(name) + " is missing")), at(name));
+    }
+
+    /** The objects of a list; none if the list is absent or asks for nothing. */
+    List<Fields> objects(String name) {
+        JsonNode list = node(name)
+                .filter(given -> given.isArray() || !EMPTY.contains(given.toString()))
+                .orElseGet(JSON::createArrayNode);
+        if (!list.isArray()) {
+            throw ApiError.invalid(at(name), at(name) + " must be a list, not " + kind(list));
+        }
+        return IntStream.range(0, list.size())
+                .mapToObj(i -> inside(list.get(i), at(name) + "[" + i + "]"))
+                .toList();
+    }
+
+    /** The field {@code name}, which must not be blank. */
+    String name() {
+        return text("name")
+                .filter(name -> !name.isBlank())
+                .orElseThrow(() -> ApiError.invalid(at("name"), at("name") + " is missing: give the function's name"));
+    }
+
+    /** The whole object. */
+    JsonNode json() {
+        return object;
     }
 
     /** Where a field stands in the request. */
@@ -133,7 +175,11 @@ final class Fields {
     /** Refuses a field that changes what is asked for, unless it has the value that asks for nothing. */
     Fields refuse(String name, String why, Set<String> harmless) {
         Optional<JsonNode> node = node(name);
-        if (node.isPresent() && !harmless.contains(node.get().toString())) {
+        if (node.isPresent()
+                && !harmless.contains(
+                        node.get().isNumber()
+                                ? plain(node.get().doubleValue())
+                                : node.get().toString())) {
             throw ApiError.unsupported(at(name), at(name) + " is not supported: " + why);
         }
         return this;

@@ -1,6 +1,8 @@
 package org.steelworks.ops.serve;
 
 import java.util.List;
+import java.util.Optional;
+import org.steelworks.text.grammar.Automaton;
 
 /**
  * What a request asks for, with prompts as tokens.
@@ -10,6 +12,7 @@ import java.util.List;
  * @param echo whether the prompt comes first in the answer
  * @param mostTokens of each answer, by prompt
  * @param chat whether an answer is a message of its own, and not the continuation of its prompt
+ * @param grammar constrains each answer
  */
 record GenerationRequest(
         List<int[]> prompts,
@@ -17,7 +20,9 @@ record GenerationRequest(
         int alternatives,
         boolean echo,
         List<Integer> mostTokens,
-        boolean chat) {
+        boolean chat,
+        ToolOptions tools,
+        Optional<Automaton> grammar) {
     /** Answers in all; those to one prompt stand side by side. */
     int answers() {
         return prompts.size() * wishes.choices();

@@ -3,6 +3,9 @@ package org.steelworks.ops.serve;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
@@ -16,14 +19,17 @@ final class RequestAuth {
 
     private final Optional<byte[]> key;
     private final boolean loopback;
+    private final Set<String> hosts = new HashSet<>(LOOPBACK);
 
     /**
      * A gate.
      *
      * @param key that clients have to show, if any
      * @param loopback whether the server can be reached from its own machine alone
+     * @param allowedHosts further names by which such a server is reached
      */
-    RequestAuth(Optional<String> key, boolean loopback) {
+    RequestAuth(Optional<String> key, boolean loopback, List<String> allowedHosts) {
+        allowedHosts.forEach(name -> hosts.add(name.toLowerCase(Locale.ROOT)));
         this.key = key.map(RequestAuth::digest);
         this.loopback = loopback;
     }
@@ -32,8 +38,9 @@ final class RequestAuth {
     void checkOrigin(HttpRequest request) {
         String host = header(request, "Host").orElse("");
         String name = host.replaceFirst(":[0-9]+$", "");
-        if (loopback && !host.isEmpty() && !LOOPBACK.contains(name)) {
-            throw ApiError.forbidden("this server accepts only local requests: use http://localhost, not " + name);
+        if (loopback && !host.isEmpty() && !hosts.contains(name.toLowerCase(Locale.ROOT))) {
+            throw ApiError.forbidden("this server accepts only local requests: use http://localhost, not " + name
+                    + ", or start the server with --allow-host " + name);
         }
         Optional<String> origin = header(request, "Origin");
         if (origin.isPresent() && !host.equals(authority(origin.get()))) {

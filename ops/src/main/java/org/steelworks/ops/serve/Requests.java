@@ -4,16 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.grammar.Automaton;
+import org.steelworks.text.grammar.Grammar;
 
 /** Reads what clients ask for. Whatever is wrong with it is named, before anything is written. */
 final class Requests {
     private static final int MOST_ALTERNATIVES = 20;
     private static final int MOST_PROMPTS = 1024;
-    private static final Set<String> ROLES = Set.of("system", "user", "assistant");
-    private static final Set<String> NOTHING = Set.of("[]", "{}", "false", "\"none\"", "\"auto\"", "\"text\"");
 
     private Requests() {}
 
@@ -26,17 +29,20 @@ final class Requests {
         boolean echo = fields.flag("echo");
         List<int[]> prompts = prompts(fields, model);
         fields.refuse("suffix", "models continue a prompt and cannot fill in the middle", Set.of("\"\""))
-                .refuse(
-                        "best_of",
-                        "every completion is returned; use n",
-                        new HashSet<>(List.of("1", Integer.toString(wishes.choices()))))
+                .refuse("best_of", "every completion is returned; use n", allReturned(wishes))
+                .refuse("response_format", "use /v1/chat/completions", Set.of("{\"type\":\"text\"}"))
                 .refuseOthers();
         // OpenAI's default for this route
         OptionalLong most = wishes.mostTokens().isPresent() ? wishes.mostTokens() : OptionalLong.of(16);
         List<Integer> rooms = prompts.stream()
                 .map(prompt -> RoomRule.of(prompt.length, model.longest(), most, "prompt"))
                 .toList();
-        return new GenerationRequest(prompts, wishes, alternatives, echo, rooms, false);
+        return new GenerationRequest(
+                prompts, wishes, alternatives, echo, rooms, false, ToolOptions.NONE, Optional.empty());
+    }
+
+    private static Set<String> allReturned(SamplingParams wishes) {
+        return new HashSet<>(List.of("1", Integer.toString(wishes.choices())));
     }
 
     /** The body of {@code /v1/chat/completions}. */
@@ -53,17 +59,25 @@ final class Requests {
         if (!thoughts && alternatives > 0) {
             throw ApiError.invalid("top_logprobs", "top_logprobs needs \"logprobs\": true");
         }
-        List<ChatMessage> messages = messages(fields);
-        fields.refuse("tools", "tool calling is not available", NOTHING)
-                .refuse("tool_choice", "tool calling is not available", NOTHING)
-                .refuse("functions", "tool calling is not available", NOTHING)
-                .refuse("parallel_tool_calls", "tool calling is not available", Set.of("true", "false"))
-                .refuse("response_format", "answers are text", Set.of("{\"type\":\"text\"}"))
+        List<ChatMessage> messages = ChatMessages.of(fields);
+        ToolOptions tools = ToolOptions.of(fields);
+        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions);
+        Optional<Grammar> grammar = AnswerGrammar.of(fields, tools, model);
+        fields.refuse("echo", "use /v1/completions", Set.of("false"))
+                .refuse("best_of", "every answer is returned; use n", allReturned(wishes))
                 .refuse("modalities", "answers are text", Set.of("[\"text\"]"))
                 .refuseOthers();
-        int[] prompt = model.prompt(messages);
+        int[] prompt = model.prompt(new ChatRequest(messages, tools.definitions(), options));
         int room = RoomRule.of(prompt.length, model.longest(), wishes.mostTokens(), "messages");
-        return new GenerationRequest(List.of(prompt), wishes, thoughts ? alternatives : -1, false, List.of(room), true);
+        return new GenerationRequest(
+                List.of(prompt),
+                wishes,
+                thoughts ? alternatives : -1,
+                false,
+                List.of(room),
+                true,
+                tools,
+                grammar.map(found -> new Automaton(found, model.trie())));
     }
 
     private static List<int[]> prompts(Fields fields, ServedModel model) {
@@ -121,53 +135,5 @@ final class Requests {
         } catch (IllegalArgumentException e) {
             throw ApiError.invalid(place.replaceAll("\\[.*", ""), place + ": " + e.getMessage());
         }
-    }
-
-    private static List<ChatMessage> messages(Fields fields) {
-        JsonNode given = fields.node("messages")
-                .filter(JsonNode::isArray)
-                .orElseThrow(() -> ApiError.invalid(
-                        "messages", "messages must be a list such as [{\"role\":\"user\",\"content\":\"…\"}]"));
-        if (given.isEmpty()) {
-            throw ApiError.invalid("messages", "messages is empty: give at least one");
-        }
-        List<ChatMessage> messages = new ArrayList<>();
-        for (int i = 0; i < given.size(); i++) {
-            messages.add(message(Fields.inside(given.get(i), "messages[" + i + "]")));
-        }
-        return messages;
-    }
-
-    private static ChatMessage message(Fields fields) {
-        String role = fields.text("role").orElse("").replace("developer", "system");
-        if (!ROLES.contains(role)) {
-            throw ApiError.invalid(
-                    fields.at("role"), fields.at("role") + " must be system, user or assistant, not '" + role + "'");
-        }
-        JsonNode content = fields.node("content")
-                .orElseThrow(() -> ApiError.invalid(fields.at("content"), fields.at("content") + " is missing"));
-        String text = content.isArray() ? parts(content, fields.at("content")) : content.textValue();
-        if (text == null) {
-            throw ApiError.invalid(
-                    fields.at("content"), fields.at("content") + " must be a string, not " + Fields.kind(content));
-        }
-        fields.ignore("name", "refusal", "annotations")
-                .refuse("tool_calls", "tool calling is not available", NOTHING)
-                .refuseOthers();
-        return new ChatMessage(role, text);
-    }
-
-    private static String parts(JsonNode content, String place) {
-        StringBuilder text = new StringBuilder();
-        for (int i = 0; i < content.size(); i++) {
-            Fields part = Fields.inside(content.get(i), place + "[" + i + "]");
-            if (!part.text("type").orElse("").equals("text")) {
-                throw ApiError.unsupported(
-                        part.at("type"), part.at("type") + " must be text: models accept only text input");
-            }
-            text.append(part.text("text").orElse(""));
-            part.refuseOthers();
-        }
-        return text.toString();
     }
 }

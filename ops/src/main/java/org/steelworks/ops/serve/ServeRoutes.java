@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +32,12 @@ final class ServeRoutes {
     /** A place. */
     record Route(String method, Handler handler) {}
 
+    /** The route of one model. */
+    private static final String MODEL = "/v1/models/{model}";
+
+    private static final String MODEL_PREFIX = "/v1/models/";
+
+    private final Map<String, Route> fixed;
     private final ModelRegistry shelf;
     private final CompletionHandler writer;
     private final Clock clock;
@@ -40,10 +48,29 @@ final class ServeRoutes {
         this.writer = writer;
         this.clock = clock;
         this.started = clock.instant().getEpochSecond();
+        this.fixed = fixedRoutes();
     }
 
-    /** By path. */
-    Map<String, Route> all() {
+    /** The route of a percent-encoded path. A model's name may contain slashes, encoded or not. */
+    Optional<Route> at(String path) {
+        if (!isModel(path)) {
+            return Optional.ofNullable(fixed.get(path));
+        }
+        String name =
+                URLDecoder.decode(path.substring(MODEL_PREFIX.length()).replace("+", "%2B"), StandardCharsets.UTF_8);
+        return Optional.of(new Route("GET", (body, client) -> now(name.isEmpty() ? models() : model(name))));
+    }
+
+    /** The label of a path in the metrics. */
+    String label(String path) {
+        return isModel(path) ? MODEL : fixed.containsKey(path) ? path : "other";
+    }
+
+    private static boolean isModel(String path) {
+        return path.startsWith(MODEL_PREFIX);
+    }
+
+    private Map<String, Route> fixedRoutes() {
         return Map.of(
                 "/v1/models", new Route("GET", (body, client) -> now(models())),
                 "/v1/completions", new Route("POST", this::complete),
@@ -87,24 +114,34 @@ final class ServeRoutes {
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     model.labels(),
-                                    order.alternatives() >= 0));
+                                    order.alternatives() >= 0,
+                                    order.tools().legacy()));
                 }));
     }
 
     private ObjectNode models() {
         ObjectNode all = JsonNodeFactory.instance.objectNode().put("object", "list");
         ArrayNode data = all.putArray("data");
-        for (String name : shelf.names()) {
-            ObjectNode one = data.addObject()
-                    .put("id", name)
-                    .put("object", "model")
-                    .put("created", started)
-                    .put("owned_by", "steelworks");
-            Optional<ServedModel> loaded = shelf.loaded(name);
-            one.put("loaded", loaded.isPresent());
-            loaded.ifPresent(model -> describe(model, one));
-        }
+        shelf.names().forEach(name -> data.add(model(name)));
         return all;
+    }
+
+    /** Describes a model without loading it. */
+    private ObjectNode model(String name) {
+        if (!shelf.names().contains(name)) {
+            throw ApiError.noSuchModel("there is no model '" + name + "' here, only " + String.join(", ", shelf.names())
+                    + " (GET /v1/models)");
+        }
+        ObjectNode one = JsonNodeFactory.instance
+                .objectNode()
+                .put("id", name)
+                .put("object", "model")
+                .put("created", started)
+                .put("owned_by", "steelworks");
+        Optional<ServedModel> loaded = shelf.loaded(name);
+        one.put("loaded", loaded.isPresent());
+        loaded.ifPresent(model -> describe(model, one));
+        return one;
     }
 
     private static void describe(ServedModel model, ObjectNode into) {
@@ -116,6 +153,7 @@ final class ServeRoutes {
                 .put("temperature", defaults.samples() ? defaults.temperature() : 0)
                 .put("top_p", defaults.topP())
                 .put("top_k", defaults.topK())
+                .put("min_p", defaults.minP())
                 .put("repetition_penalty", defaults.repetitionPenalty());
         ArrayNode notes = into.putArray("notes");
         model.notes().forEach(notes::add);

@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -46,12 +46,19 @@ final class ServeServer implements AutoCloseable {
      *
      * @param tls empty: plain HTTP, for a loopback address alone
      * @param key that clients have to show
+     * @param allowedHosts further names that the {@code Host} header may have on a loopback address
      */
-    record Address(String host, int port, boolean loopback, Optional<SSLContext> tls, Optional<String> key) {}
+    record Address(
+            String host,
+            int port,
+            boolean loopback,
+            Optional<SSLContext> tls,
+            Optional<String> key,
+            List<String> allowedHosts) {}
 
     private final ModelRegistry shelf;
     private final Materializer materializer;
-    private final Map<String, ServeRoutes.Route> routes;
+    private final ServeRoutes routes;
     private final RequestAuth gate;
     private final ServeMetrics metrics;
     private final Address address;
@@ -63,10 +70,9 @@ final class ServeServer implements AutoCloseable {
         this.shelf = shelf;
         this.address = address;
         this.materializer = Materializer.createMaterializer(system);
-        this.gate = new RequestAuth(address.key, address.loopback);
+        this.gate = new RequestAuth(address.key, address.loopback, address.allowedHosts);
         this.metrics = new ServeMetrics(open::count);
-        this.routes =
-                new ServeRoutes(shelf, new CompletionHandler(materializer, metrics, open), Clock.systemUTC()).all();
+        this.routes = new ServeRoutes(shelf, new CompletionHandler(materializer, metrics, open), Clock.systemUTC());
     }
 
     /** Begins to listen; fails where the address is not to be had. */
@@ -116,7 +122,7 @@ final class ServeServer implements AutoCloseable {
         }
         return answer.exceptionally(failure -> error(path, failure)).thenApply(response -> {
             metrics.answered(
-                    routes.containsKey(path) ? path : "other",
+                    routes.label(path),
                     client.gone() ? CLIENT_LEFT : response.status().intValue());
             return response.addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"))
                     .addHeader(RawHeader.create("Referrer-Policy", "no-referrer"));
@@ -127,7 +133,7 @@ final class ServeServer implements AutoCloseable {
         gate.checkOrigin(request);
         boolean reads =
                 request.method().equals(HttpMethods.GET) || request.method().equals(HttpMethods.HEAD);
-        ServeRoutes.Route route = routes.get(path);
+        ServeRoutes.Route route = routes.at(path).orElse(null);
         if (route == null) {
             request.discardEntityBytes(materializer);
             return CompletableFuture.completedFuture(unlisted(path, reads));

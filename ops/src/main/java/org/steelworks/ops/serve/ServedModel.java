@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.eval.inference.LanguageModel;
@@ -15,8 +18,10 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
-import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.grammar.TokenTrie;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
@@ -33,6 +38,8 @@ final class ServedModel implements AutoCloseable {
     private final ChatPrompt chat;
     /** Why it has no chat; empty where it has one. */
     private final String noChat;
+
+    private TokenTrie trie;
 
     private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults, int longest)
             throws IOException {
@@ -129,7 +136,7 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** The prompt of an answer to a conversation. */
-    int[] prompt(List<ChatMessage> conversation) {
+    int[] prompt(ChatRequest conversation) {
         try {
             return chat.ids(conversation);
         } catch (RefusedConversation e) {
@@ -137,6 +144,46 @@ final class ServedModel implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw ApiError.invalid("messages", "these messages cannot be read: " + e.getMessage());
         }
+    }
+
+    boolean templateMentions(String option) {
+        return chat.mentions(option);
+    }
+
+    /** How it writes a tool call; empty if that cannot be parsed. */
+    Optional<CallFormat> callFormat() {
+        return chat.callFormat();
+    }
+
+    /** The special tokens within the tags of a tool call. */
+    Set<Integer> callTags() {
+        String tags = callFormat()
+                .map(format -> format.opening() + "\n" + format.closing())
+                .orElse("");
+        Set<Integer> ends = chatStops();
+        return tokenizer().special().byText().entrySet().stream()
+                .filter(token -> tags.contains(token.getKey()) && !ends.contains(token.getValue()))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether the tokenizer puts a space before a text and removes it in decoding, as SentencePiece does. */
+    boolean dropsLeadingSpace() {
+        int[] ids = tokenizer().encode("a");
+        return ids.length > 0 && labels.of(ids[0]).startsWith(" ");
+    }
+
+    /** The tokens of constrained answers: those that add their bytes to the text. Built on first use. */
+    synchronized TokenTrie trie() {
+        if (trie == null) {
+            Set<Integer> silent = new HashSet<>(tokenizer().special().byText().values());
+            silent.addAll(chatStops());
+            silent.removeAll(callTags());
+            trie = new TokenTrie(IntStream.range(0, vocabulary())
+                    .mapToObj(id -> silent.contains(id) ? new byte[0] : labels.bytes(id))
+                    .toList());
+        }
+        return trie;
     }
 
     /** Tokens that it reads at once. */

@@ -25,6 +25,7 @@ public final class Serving implements AutoCloseable {
      * @param memory bytes for all models and texts
      * @param slots texts that a model computes at once
      * @param waiting texts that may wait for a model
+     * @param allowedHosts names besides localhost that the {@code Host} header may have on a loopback address
      */
     public record Options(
             List<String> models,
@@ -36,7 +37,23 @@ public final class Serving implements AutoCloseable {
             ModelDevice device,
             long memory,
             int slots,
-            int waiting) {}
+            int waiting,
+            List<String> allowedHosts) {
+        /** Without further host names. */
+        public Options(
+                List<String> models,
+                Path tokenizer,
+                String host,
+                int port,
+                Optional<String> key,
+                Optional<SSLContext> tls,
+                ModelDevice device,
+                long memory,
+                int slots,
+                int waiting) {
+            this(models, tokenizer, host, port, key, tls, device, memory, slots, waiting, List.of());
+        }
+    }
 
     private final ActorSystem<Void> system;
     private final ModelRegistry shelf;
@@ -67,8 +84,8 @@ public final class Serving implements AutoCloseable {
         try {
             shelf.lease(null).toCompletableFuture().join().close();
             system = ActorSystem.create(Behaviors.empty(), "steel-serve", ServeSystemSettings.config());
-            ServeServer.Address address =
-                    new ServeServer.Address(options.host, options.port, loopback, options.tls, options.key);
+            ServeServer.Address address = new ServeServer.Address(
+                    options.host, options.port, loopback, options.tls, options.key, options.allowedHosts);
             return new Serving(
                     system,
                     shelf,

@@ -67,6 +67,13 @@ final class StreamedAnswer implements Choice.Reader {
     }
 
     @Override
+    public synchronized void call(int choice, AnswerFormat.Call call) {
+        if (!failed) {
+            send(format.call(choice, call).toString());
+        }
+    }
+
+    @Override
     public synchronized void end(int choice, String reason) {
         if (failed) {
             return;

@@ -21,6 +21,12 @@ final class Timing implements Choice.Reader {
     }
 
     @Override
+    public void call(int choice, AnswerFormat.Call call) {
+        note();
+        reader.call(choice, call);
+    }
+
+    @Override
     public void end(int choice, String reason) {
         note();
         reader.end(choice, reason);

@@ -9,6 +9,7 @@ final class WholeAnswer implements Choice.Reader {
     private static final class Part {
         private final StringBuilder text = new StringBuilder();
         private final List<WrittenToken> tokens = new ArrayList<>();
+        private final List<AnswerFormat.Call> calls = new ArrayList<>();
         private String reason;
     }
 
@@ -35,12 +36,17 @@ final class WholeAnswer implements Choice.Reader {
     }
 
     @Override
+    public synchronized void call(int choice, AnswerFormat.Call call) {
+        parts.get(choice).calls.add(call);
+    }
+
+    @Override
     public synchronized void end(int choice, String reason) {
         parts.get(choice).reason = reason;
         open--;
         if (open == 0) {
             done.complete(parts.stream()
-                    .map(part -> new AnswerFormat.Text(part.text.toString(), part.tokens, part.reason))
+                    .map(part -> new AnswerFormat.Text(part.text.toString(), part.tokens, part.calls, part.reason))
                     .toList());
         }
     }

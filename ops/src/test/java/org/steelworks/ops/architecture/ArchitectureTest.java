@@ -56,6 +56,7 @@ class ArchitectureTest {
         "org.steelworks.text.bpe..",
         "org.steelworks.text.merges..",
         "org.steelworks.text.chat..",
+        "org.steelworks.text.grammar..",
         "org.steelworks.data.shard.format..",
         "org.steelworks.data.order..",
         "org.steelworks.data.plan..",

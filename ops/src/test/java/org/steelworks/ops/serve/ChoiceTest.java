@@ -51,6 +51,11 @@ class ChoiceTest {
         }
 
         @Override
+        public void call(int choice, AnswerFormat.Call call) {
+            throw new AssertionError("a choice finds no calls by itself");
+        }
+
+        @Override
         public void end(int choice, String why) {
             reason = why;
         }
@@ -87,7 +92,7 @@ class ChoiceTest {
                 stops.add(whole.substring(from, from + 1 + random.nextInt(2)));
             }
             Pieces pieces = new Pieces();
-            Choice choice = new Choice(0, tokenizer, number % 2 == 0, Set.of(4095), stops, true, pieces);
+            Choice choice = new Choice(0, tokenizer, number % 2 == 0, Set.of(4095), Set.of(), stops, true, pieces);
             boolean wanted = true;
             for (int i = 0; i < ids.length && wanted; i++) {
                 wanted = choice.onToken(

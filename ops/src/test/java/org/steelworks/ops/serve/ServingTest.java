@@ -103,7 +103,9 @@ class ServingTest {
     @Test
     void everyDocumentedOperationIsServed() throws Exception {
         for (var path : CONTRACT.document().path("paths").properties()) {
-            HttpResponse<String> response = path.getValue().has("get") ? get(path.getKey()) : post(path.getKey(), "{}");
+            HttpResponse<String> response = path.getValue().has("get")
+                    ? get(path.getKey().replace("{model}", "tiny"))
+                    : post(path.getKey(), "{}");
             assertThat(response.statusCode())
                     .as(path.getKey())
                     .isEqualTo(path.getValue().has("get") ? 200 : 400);

@@ -1,6 +1,5 @@
 package org.steelworks.data.finetune.example;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.finetune.row.ExampleReader;
@@ -11,7 +10,6 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** The format of {@link ChatTemplate}, piece by piece as LLaMA-Factory does, so that an answer's ids do not depend on its question. */
 final class ChatMlCoder implements ChatCoder {
-    private static final String SYSTEM = "system";
 
     private final MessageText texts;
     private final String system;
@@ -77,29 +75,7 @@ final class ChatMlCoder implements ChatCoder {
         ids.add(end).add(newline);
     }
 
-    /** The functions that may be called stand in the first system message. */
     private List<ChatMessage> withSystem(Talk talk) {
-        List<ChatMessage> messages = new ArrayList<>(talk.messages());
-        boolean hasOwn = messages.get(0).role().equals(SYSTEM);
-        if (!hasOwn && (system != null || talk.tools() != null)) {
-            messages.add(0, new ChatMessage(SYSTEM, system == null ? "" : system));
-        }
-        if (talk.tools() != null) {
-            String said = messages.get(0).content();
-            messages.set(0, new ChatMessage(SYSTEM, said + (said.isEmpty() ? "" : "\n\n") + tools(talk.tools())));
-        }
-        return messages;
-    }
-
-    private static String tools(JsonNode tools) {
-        StringBuilder text = new StringBuilder("# Tools\n\n<tools>\n");
-        if (tools.isArray()) {
-            tools.forEach(tool -> text.append(tool).append('\n'));
-        } else {
-            text.append(tools.isTextual() ? tools.textValue() : tools).append('\n');
-        }
-        return text.append(
-                        "</tools>\n\nTo use one, write:\n<tool_call>\n{\"name\": …, \"arguments\": {…}}\n</tool_call>")
-                .toString();
+        return new ChatTemplate(system).withSystem(talk.messages(), talk.tools());
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.text.chat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.template.value.MarkedText;
@@ -32,6 +33,23 @@ public record ChatTemplate(String system) {
         List<MarkedText> pieces = pieces(messages);
         pieces.add(MarkedText.of(START + "assistant\n"));
         return MarkedText.joined(pieces);
+    }
+
+    /**
+     * The messages with a system message first, in which the functions that may be called are described.
+     *
+     * @param tools null if there are none
+     */
+    public List<ChatMessage> withSystem(List<ChatMessage> conversation, JsonNode tools) {
+        List<ChatMessage> messages = new ArrayList<>(conversation);
+        boolean hasOwn = !messages.isEmpty() && messages.get(0).role().equals("system");
+        if (!hasOwn && (system != null || tools != null)) {
+            messages.add(0, new ChatMessage("system", system == null ? "" : system));
+        }
+        if (tools != null) {
+            messages.set(0, ToolText.after(messages.get(0), tools));
+        }
+        return messages;
     }
 
     private List<MarkedText> pieces(List<ChatMessage> messages) {

@@ -1,5 +1,6 @@
 package org.steelworks.text.chat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.time.LocalDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,7 +59,19 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * @throws RefusedConversation where the template does not take it
      */
     public MarkedText write(List<ChatMessage> conversation, boolean isPrompt, LocalDateTime now) {
-        return write(conversation, MarkedText::ofMessage, null, isPrompt, now);
+        return write(new ChatRequest(conversation), isPrompt, now);
+    }
+
+    /** The same with tools and options. All of their text counts as that of a message, including the keys of objects. */
+    public MarkedText write(ChatRequest request, boolean isPrompt, LocalDateTime now) {
+        return write(request, MarkedText::ofMessage, MarkedText::ofMessage, isPrompt, now);
+    }
+
+    /** Whether an option changes the prompt of a simple question. */
+    public boolean reactsTo(Map<String, JsonNode> options) {
+        return !options.isEmpty()
+                && !write(new ChatRequest(List.of(USER), null, options), true, ANY_DAY)
+                        .equals(write(List.of(USER), true, ANY_DAY));
     }
 
     /**
@@ -67,32 +80,35 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * @throws RefusedConversation as the other
      */
     public MarkedText write(Talk talk, boolean isPrompt) {
-        Object tools = new TemplateValues(MarkedText::ofMessage).of(talk.tools());
-        return write(talk.messages(), MarkedText::ofAnswer, tools, isPrompt, ANY_DAY);
+        ChatRequest request = new ChatRequest(talk.messages(), talk.tools(), Map.of());
+        return write(request, MarkedText::ofAnswer, MarkedText::of, isPrompt, ANY_DAY);
     }
 
     private MarkedText write(
-            List<ChatMessage> conversation,
+            ChatRequest request,
             Function<String, MarkedText> answers,
-            Object tools,
+            Function<String, MarkedText> keys,
             boolean isPrompt,
             LocalDateTime now) {
         List<Map<String, Object>> messages = new ArrayList<>();
-        for (ChatMessage message : conversation) {
+        for (ChatMessage message : request.messages()) {
             Function<String, MarkedText> texts = message.role().equals("assistant") ? answers : MarkedText::ofMessage;
             // in this order, for templates that write a message as it is
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("role", ROLES.contains(message.role()) ? message.role() : MarkedText.ofMessage(message.role()));
             fields.put("content", texts.apply(message.content()));
             if (!message.calls().isEmpty()) {
-                fields.put("tool_calls", new TemplateValues(texts).of(message.calls()));
+                fields.put("tool_calls", new TemplateValues(texts, keys).of(message.calls()));
             }
             messages.add(fields);
         }
-        Map<String, Object> values = new HashMap<>(tokens);
+        TemplateValues given = new TemplateValues(MarkedText::ofMessage, keys);
+        Map<String, Object> values = new HashMap<>();
+        request.options().forEach((name, value) -> values.put(name, given.of(value)));
+        values.putAll(tokens);
         values.put("messages", messages);
         values.put("add_generation_prompt", isPrompt);
-        values.put("tools", tools);
+        values.put("tools", given.of(request.tools()));
         values.put("documents", null);
         return program.render(values, now);
     }

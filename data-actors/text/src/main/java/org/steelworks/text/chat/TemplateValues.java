@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.function.Function;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** JSON of a conversation as values of a chat template; texts know who brought them. */
-record TemplateValues(Function<String, MarkedText> texts) {
+/** JSON of a conversation as values of a chat template; texts and keys know who brought them. */
+record TemplateValues(Function<String, MarkedText> texts, Function<String, MarkedText> keys) {
 
     /** Null for null. */
     Object of(JsonNode value) {
@@ -17,8 +17,8 @@ record TemplateValues(Function<String, MarkedText> texts) {
             return null;
         }
         if (value.isObject()) {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            value.fields().forEachRemaining(field -> fields.put(field.getKey(), of(field.getValue())));
+            Map<MarkedText, Object> fields = new LinkedHashMap<>();
+            value.fields().forEachRemaining(field -> fields.put(keys.apply(field.getKey()), of(field.getValue())));
             return fields;
         }
         if (value.isArray()) {

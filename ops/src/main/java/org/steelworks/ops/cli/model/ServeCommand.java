@@ -67,6 +67,13 @@ public final class ServeCommand implements Callable<Integer> {
                     + " and an API key.")
     private String host = "127.0.0.1";
 
+    @Option(
+            names = "--allow-host",
+            paramLabel = "NAME",
+            description = "Host name that clients may use besides localhost, such as host.docker.internal; may be"
+                    + " repeated.")
+    private List<String> allowedHosts = List.of();
+
     @Option(names = "--port", paramLabel = "P", description = "Port, 0 for any free port (default: ${DEFAULT-VALUE}).")
     private int port = 8000;
 
@@ -119,13 +126,21 @@ public final class ServeCommand implements Callable<Integer> {
         CommandFailure.checkRange("--port", port, 0, 65_535);
         CommandFailure.checkRange("--slots", slots, 1, 1024);
         CommandFailure.checkRange("--waiting", waiting, 1, 1 << 20);
+        for (String name : allowedHosts) {
+            if (!name.matches("[\\w.-]+|\\[[\\p{XDigit}:.]+]")) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "--allow-host '" + name + "' is not a host name: give one such as host.docker.internal,"
+                                + " without a scheme, port or wildcard");
+            }
+        }
         List<String> all = Stream.concat(models.stream(), more.stream()).toList();
         if (all.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "name a model to serve: steel serve my/model");
         }
         List<String> local = all.stream().map(this::local).toList();
         Serving.Options options = new Serving.Options(
-                local, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting);
+                local, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting, allowedHosts);
         CompletableFuture<Integer> end = EndSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();

@@ -1,0 +1,137 @@
+package org.steelworks.text.grammar;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Follows texts through a grammar. It is a deterministic automaton whose states, transitions and token masks are computed on
+ * first use and cached. The cache is emptied when it is full, which changes no result. Safe for any thread.
+ */
+public final class Automaton {
+    private static final int BYTE_VALUES = 256;
+    private static final long CACHE_BYTES = 8 << 20;
+    private static final int POSITION_BYTES = 96;
+
+    /** All ways to continue a text. Each of them can be completed. */
+    public static final class State {
+        private final Set<Position> positions;
+        private final BitSet edges = new BitSet(BYTE_VALUES + 1);
+        private State[] next;
+        private BitSet tokens;
+
+        private State(Set<Position> positions) {
+            this.positions = positions;
+            edges.set(0);
+            edges.set(BYTE_VALUES);
+            positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markEdges(edges));
+        }
+
+        /** Whether the text may end here. */
+        public boolean canEnd() {
+            return positions.contains(Position.END);
+        }
+
+        /** Whether the text must end here. */
+        public boolean mustEnd() {
+            return canEnd() && positions.size() == 1;
+        }
+    }
+
+    private final State dead = new State(Set.of());
+    private final Map<Set<Position>, State> states = new HashMap<>();
+    private final TokenTrie vocabulary;
+    private final State start;
+    private long cachedBytes;
+
+    public Automaton(Grammar grammar, TokenTrie vocabulary) {
+        this.vocabulary = vocabulary;
+        this.start = closure(new ArrayDeque<>(List.of(new Position(grammar, 0, Position.END))));
+    }
+
+    /** The state of the empty text. */
+    public State start() {
+        return start;
+    }
+
+    /** The state after more bytes; empty if the grammar does not allow them. */
+    public synchronized Optional<State> after(State from, byte[] bytes) {
+        State state = from;
+        for (int i = 0; i < bytes.length && state != null; i++) {
+            state = step(state, bytes[i] & 0xFF);
+        }
+        return Optional.ofNullable(state);
+    }
+
+    /** Whether the grammar contains a whole text. */
+    public boolean matches(String text) {
+        return after(start, text.getBytes(StandardCharsets.UTF_8))
+                .filter(State::canEnd)
+                .isPresent();
+    }
+
+    /** The ids of the tokens whose bytes may come next. The caller must not change the set. */
+    public synchronized BitSet tokens(State state) {
+        if (state.tokens == null) {
+            state.tokens = vocabulary.walk(state, this);
+            cachedBytes += state.tokens.size() / Byte.SIZE;
+        }
+        return state.tokens;
+    }
+
+    /** The state after one byte, or null. The caller holds the lock. */
+    State step(State from, int value) {
+        State known = from.next == null ? null : from.next[value];
+        State to = known == null ? computeStep(from, value) : known;
+        return to == dead ? null : to;
+    }
+
+    private State computeStep(State from, int value) {
+        if (cachedBytes > CACHE_BYTES) {
+            Stream.concat(Stream.of(start), states.values().stream()).forEach(state -> {
+                state.next = null;
+                state.tokens = null;
+            });
+            states.clear();
+            cachedBytes = 0;
+        }
+        Deque<Position> open = new ArrayDeque<>();
+        for (Position position : from.positions) {
+            Position after = position.isEnd() ? null : position.read(value);
+            if (after != null) {
+                open.push(after);
+            }
+        }
+        State to = open.isEmpty() ? dead : closure(open);
+        if (from.next == null) {
+            from.next = new State[BYTE_VALUES];
+            cachedBytes += BYTE_VALUES * Integer.BYTES;
+        }
+        Arrays.fill(from.next, from.edges.previousSetBit(value), from.edges.nextSetBit(value + 1), to);
+        return to;
+    }
+
+    private State closure(Deque<Position> open) {
+        Set<Position> seen = new HashSet<>();
+        Set<Position> reading = new HashSet<>();
+        while (!open.isEmpty()) {
+            Position position = open.pop();
+            if (seen.add(position) && (position.isEnd() || position.expand(open))) {
+                reading.add(position);
+            }
+        }
+        return states.computeIfAbsent(reading, positions -> {
+            cachedBytes += (long) POSITION_BYTES * (positions.size() + 2);
+            return new State(positions);
+        });
+    }
+}

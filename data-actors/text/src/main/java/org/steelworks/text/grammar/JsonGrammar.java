@@ -1,0 +1,180 @@
+package org.steelworks.text.grammar;
+
+import static org.steelworks.text.grammar.Grammar.EMPTY;
+import static org.steelworks.text.grammar.Grammar.UNBOUNDED;
+import static org.steelworks.text.grammar.Grammar.choice;
+import static org.steelworks.text.grammar.Grammar.literal;
+import static org.steelworks.text.grammar.Grammar.oneOf;
+import static org.steelworks.text.grammar.Grammar.optional;
+import static org.steelworks.text.grammar.Grammar.range;
+import static org.steelworks.text.grammar.Grammar.repeat;
+import static org.steelworks.text.grammar.Grammar.sequence;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** The syntax of JSON. White space and numbers are bounded, because a small model may otherwise never leave them. */
+public final class JsonGrammar {
+    /** The nesting of a value that no schema describes. */
+    private static final int DEEPEST = 32;
+
+    private static final int LONGEST_INDENT = 20;
+    private static final Grammar SPACE = optional(literal(" "));
+    private static final Grammar GAP = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, LONGEST_INDENT)));
+    private static final Grammar COMMA = sequence(literal(","), GAP);
+    private static final Grammar COLON = sequence(literal(":"), SPACE);
+    private static final Grammar QUOTE = literal("\"");
+    private static final Grammar DIGIT = range('0', '9');
+    private static final Grammar HEX = choice(DIGIT, range('a', 'f'), range('A', 'F'));
+    private static final Grammar CHARACTER = character();
+    private static final Grammar STRING = string(0, UNBOUNDED);
+
+    static final Grammar BOOLEAN = choice(literal("true"), literal("false"));
+    static final Grammar NULL = literal("null");
+    static final Grammar INTEGER = sequence(
+            optional(literal("-")),
+            choice(literal("0"), sequence(range('1', '9'), repeat(DIGIT, 0, NumberRange.DIGITS - 1))));
+    static final Grammar NUMBER = sequence(
+            INTEGER,
+            optional(sequence(literal("."), repeat(DIGIT, 1, NumberRange.DECIMALS))),
+            optional(sequence(oneOf("eE"), optional(oneOf("+-")), repeat(DIGIT, 1, 2))));
+    static final Grammar VALUE = value();
+
+    /** Any object. */
+    public static final Grammar OBJECT = map(VALUE);
+
+    /** The values of {@code format} for strings. */
+    static final Map<String, Grammar> FORMATS = formats();
+
+    /** A member of an object. */
+    record Member(Grammar key, Grammar value, boolean required) {}
+
+    private JsonGrammar() {}
+
+    /** One code point: well-formed UTF-8, or an escape that is not a surrogate. */
+    private static Grammar character() {
+        Grammar tail = range(0x80, 0xBF);
+        Grammar firstHalf =
+                choice(sequence(choice(DIGIT, oneOf("abcefABCEF")), HEX), sequence(oneOf("dD"), range('0', '7')));
+        return choice(
+                range(' ', '"' - 1),
+                range('"' + 1, '\\' - 1),
+                range('\\' + 1, 0x7F),
+                sequence(literal("\\"), choice(oneOf("\"\\/bfnrt"), sequence(literal("u"), firstHalf, HEX, HEX))),
+                sequence(range(0xC2, 0xDF), tail),
+                sequence(range(0xE0, 0xE0), range(0xA0, 0xBF), tail),
+                sequence(choice(range(0xE1, 0xEC), range(0xEE, 0xEF)), tail, tail),
+                sequence(range(0xED, 0xED), range(0x80, 0x9F), tail),
+                sequence(range(0xF0, 0xF0), range(0x90, 0xBF), tail, tail),
+                sequence(range(0xF1, 0xF3), tail, tail, tail),
+                sequence(range(0xF4, 0xF4), range(0x80, 0x8F), tail, tail));
+    }
+
+    private static Grammar value() {
+        Grammar scalar = choice(STRING, NUMBER, BOOLEAN, NULL);
+        Grammar value = scalar;
+        for (int depth = 0; depth < DEEPEST; depth++) {
+            value = choice(scalar, map(value), array(List.of(), value, 0, UNBOUNDED));
+        }
+        return value;
+    }
+
+    private static Map<String, Grammar> formats() {
+        Grammar dash = literal("-");
+        Grammar colon = literal(":");
+        Grammar year = sequence(range('1', '9'), repeat(DIGIT, 3, 3));
+        Grammar leapYear = sequence(
+                range('1', '9'), DIGIT, twoDigits(IntStream.rangeClosed(1, 24).map(i -> 4 * i)));
+        Grammar leapCentury = sequence(twoDigits(IntStream.rangeClosed(3, 24).map(i -> 4 * i)), literal("00"));
+        Grammar monthAndDay = choice(
+                sequence(twoDigits(IntStream.of(1, 3, 5, 7, 8, 10, 12)), dash, twoDigits(1, 31)),
+                sequence(twoDigits(IntStream.of(4, 6, 9, 11)), dash, twoDigits(1, 30)),
+                sequence(literal("02-"), twoDigits(1, 28)));
+        Grammar date =
+                choice(sequence(year, dash, monthAndDay), sequence(choice(leapYear, leapCentury), literal("-02-29")));
+        Grammar clock = sequence(twoDigits(0, 23), colon, twoDigits(0, 59));
+        // some validators refuse -00:00
+        Grammar offsetHours = choice(sequence(literal("+"), twoDigits(0, 14)), sequence(dash, twoDigits(1, 12)));
+        Grammar time = sequence(
+                clock,
+                colon,
+                twoDigits(0, 59),
+                optional(sequence(literal("."), repeat(DIGIT, 1, 6))),
+                choice(literal("Z"), sequence(offsetHours, colon, twoDigits(0, 59))));
+        Grammar uuid =
+                sequence(repeat(HEX, 8, 8), repeat(sequence(dash, repeat(HEX, 4, 4)), 3, 3), dash, repeat(HEX, 12, 12));
+        return Map.of(
+                "date", sequence(QUOTE, date, QUOTE),
+                "time", sequence(QUOTE, time, QUOTE),
+                "date-time", sequence(QUOTE, date, literal("T"), time, QUOTE),
+                "uuid", sequence(QUOTE, uuid, QUOTE));
+    }
+
+    private static Grammar twoDigits(int least, int most) {
+        return twoDigits(IntStream.rangeClosed(least, most));
+    }
+
+    private static Grammar twoDigits(IntStream values) {
+        return choice(values.mapToObj(value -> literal((value < 10 ? "0" : "") + value))
+                .toList());
+    }
+
+    /** A string with a number of code points. */
+    static Grammar string(int least, int most) {
+        return sequence(QUOTE, repeat(CHARACTER, least, most), QUOTE);
+    }
+
+    /**
+     * An array of {@code least} to {@code most} items.
+     *
+     * @param first the first items; at most {@code most}
+     * @param other each later item
+     */
+    static Grammar array(List<Grammar> first, Grammar other, int least, int most) {
+        if (most == 0) {
+            return literal("[]");
+        }
+        List<Grammar> head = first.isEmpty() ? List.of(other) : first;
+        Grammar rest = repeat(
+                sequence(COMMA, other),
+                Math.max(0, least - head.size()),
+                most == UNBOUNDED ? most : most - head.size());
+        for (int i = head.size() - 1; i > 0; i--) {
+            rest = sequence(COMMA, head.get(i), rest);
+            rest = i < least ? rest : optional(rest);
+        }
+        return enclosed("[", sequence(head.get(0), rest), least == 0, "]");
+    }
+
+    /** An object with any keys. */
+    static Grammar map(Grammar value) {
+        Grammar member = sequence(STRING, COLON, value);
+        return enclosed("{", sequence(member, repeat(sequence(COMMA, member), 0, UNBOUNDED)), true, "}");
+    }
+
+    /** An object with these members in this order, and no others. */
+    static Grammar object(List<Member> members) {
+        List<Grammar> starts = new ArrayList<>();
+        Grammar rest = EMPTY;
+        for (int i = members.size() - 1; i >= 0; i--) {
+            Member member = members.get(i);
+            Grammar written = sequence(member.key, COLON, member.value);
+            if (member.required) {
+                starts.clear();
+            }
+            starts.add(sequence(written, rest));
+            Grammar later = sequence(COMMA, written);
+            rest = sequence(member.required ? later : optional(later), rest);
+        }
+        return starts.isEmpty()
+                ? literal("{}")
+                : enclosed("{", choice(starts), members.stream().noneMatch(Member::required), "}");
+    }
+
+    private static Grammar enclosed(String open, Grammar content, boolean canBeEmpty, String close) {
+        Grammar filled = sequence(GAP, content, GAP);
+        return sequence(literal(open), canBeEmpty ? optional(filled) : filled, literal(close));
+    }
+}

@@ -1,0 +1,129 @@
+package org.steelworks.text.grammar;
+
+import static org.steelworks.text.grammar.Grammar.EMPTY;
+import static org.steelworks.text.grammar.Grammar.choice;
+import static org.steelworks.text.grammar.Grammar.literal;
+import static org.steelworks.text.grammar.Grammar.optional;
+import static org.steelworks.text.grammar.Grammar.range;
+import static org.steelworks.text.grammar.Grammar.repeat;
+import static org.steelworks.text.grammar.Grammar.sequence;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The grammar of the decimal numbers between two bounds, without an exponent. Bounds count in units of the last decimal. */
+final class NumberRange {
+    /** The most digits before the point, so that every integer fits 64 bits. */
+    static final int DIGITS = 18;
+
+    static final int DECIMALS = 15;
+
+    private static final Grammar DIGIT = range('0', '9');
+
+    private final int decimals;
+    private BigInteger least;
+    private BigInteger most;
+
+    /** All integers, or all numbers, within the limits of digits. */
+    NumberRange(boolean integers) {
+        decimals = integers ? 0 : DECIMALS;
+        most = BigInteger.TEN.pow(DIGITS + decimals).subtract(BigInteger.ONE);
+        least = most.negate();
+    }
+
+    void atLeast(JsonNode bound, boolean exclusive) {
+        least = least.max(units(value(bound), exclusive));
+    }
+
+    void atMost(JsonNode bound, boolean exclusive) {
+        most = most.min(units(value(bound).negate(), exclusive).negate());
+    }
+
+    private static BigDecimal value(JsonNode bound) {
+        double limit = 1e30;
+        return Math.abs(bound.doubleValue()) > limit
+                ? BigDecimal.valueOf(Math.copySign(limit, bound.doubleValue()))
+                : bound.decimalValue();
+    }
+
+    /** The first unit that meets a lower bound. */
+    private BigInteger units(BigDecimal bound, boolean exclusive) {
+        if (exclusive && decimals == 0) {
+            return bound.setScale(0, RoundingMode.FLOOR).toBigInteger().add(BigInteger.ONE);
+        }
+        // clients read numbers as doubles, so the number must still differ from an exclusive bound after rounding
+        BigDecimal first = exclusive ? new BigDecimal(Math.nextUp(bound.doubleValue())) : bound;
+        return first.setScale(decimals, RoundingMode.CEILING).unscaledValue();
+    }
+
+    /** Empty if no number lies between the bounds. */
+    Optional<Grammar> grammar() {
+        if (least.compareTo(most) > 0) {
+            return Optional.empty();
+        }
+        List<Grammar> signs = new ArrayList<>();
+        if (most.signum() >= 0) {
+            signs.add(unsigned(least.max(BigInteger.ZERO), most));
+        }
+        if (least.signum() < 0) {
+            signs.add(sequence(literal("-"), unsigned(most.negate().max(BigInteger.ONE), least.negate())));
+        }
+        return Optional.of(choice(signs));
+    }
+
+    private Grammar unsigned(BigInteger from, BigInteger to) {
+        String low = padded(from);
+        String high = padded(to);
+        List<Grammar> lengths = new ArrayList<>();
+        for (int length = low.length(); length <= high.length(); length++) {
+            lengths.add(digits(
+                    length == low.length() ? low : "1" + "0".repeat(length - 1),
+                    length == high.length() ? high : "9".repeat(length)));
+        }
+        return choice(lengths);
+    }
+
+    private String padded(BigInteger units) {
+        String text = units.toString();
+        return "0".repeat(Math.max(0, decimals + 1 - text.length())) + text;
+    }
+
+    /** The remaining digits of a number, between those of two bounds of equal length. Zero decimals may be omitted. */
+    private Grammar digits(String low, String high) {
+        int left = low.length();
+        if (left == 0) {
+            return EMPTY;
+        }
+        String zeros = "0".repeat(left - 1);
+        String nines = "9".repeat(left - 1);
+        boolean fromZero = low.equals(zeros + "0");
+        if (fromZero && high.equals(nines + "9")) {
+            return anyDigits(left);
+        }
+        char first = low.charAt(0);
+        char last = high.charAt(0);
+        List<Grammar> options = new ArrayList<>();
+        options.add(sequence(range(first, first), digits(low.substring(1), first == last ? high.substring(1) : nines)));
+        if (last > first + 1) {
+            options.add(sequence(range(first + 1, last - 1), anyDigits(left - 1)));
+        }
+        if (last > first) {
+            options.add(sequence(range(last, last), digits(zeros, high.substring(1))));
+        }
+        Grammar written = left == decimals ? sequence(literal("."), choice(options)) : choice(options);
+        return left <= decimals && fromZero ? optional(written) : written;
+    }
+
+    private Grammar anyDigits(int left) {
+        if (left < decimals) {
+            return repeat(DIGIT, 0, left);
+        }
+        Grammar whole = repeat(DIGIT, left - decimals, left - decimals);
+        return decimals == 0 ? whole : sequence(whole, optional(sequence(literal("."), repeat(DIGIT, 1, decimals))));
+    }
+}

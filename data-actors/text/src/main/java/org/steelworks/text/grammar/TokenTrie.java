@@ -1,0 +1,82 @@
+package org.steelworks.text.grammar;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** The bytes of a vocabulary's tokens as a prefix tree, so that one byte which does not fit excludes many tokens. Immutable. */
+public final class TokenTrie {
+    /** No tokens, for an automaton that only matches texts. */
+    public static final TokenTrie NONE = new TokenTrie(List.of());
+
+    /** The ids in the order of their bytes. */
+    private final int[] ids;
+    // The nodes in preorder: the byte, its index in the token, the node after the subtree, and the first of its ids.
+    private final byte[] values;
+    private final int[] depths;
+    private final int[] skips;
+    private final int[] firstIds;
+    private final int longest;
+
+    /** @param tokens the bytes of each id; empty for a token that is never allowed */
+    public TokenTrie(List<byte[]> tokens) {
+        ids = IntStream.range(0, tokens.size())
+                .filter(id -> tokens.get(id).length > 0)
+                .boxed()
+                .sorted((one, other) -> Arrays.compareUnsigned(tokens.get(one), tokens.get(other)))
+                .mapToInt(Integer::intValue)
+                .toArray();
+        longest = tokens.stream().mapToInt(token -> token.length).max().orElse(0);
+        int[] shared = new int[ids.length];
+        int count = 0;
+        for (int i = 0; i < ids.length; i++) {
+            byte[] token = tokens.get(ids[i]);
+            int differs = i == 0 ? 0 : Arrays.mismatch(tokens.get(ids[i - 1]), token);
+            shared[i] = differs < 0 ? token.length : differs;
+            count += token.length - shared[i];
+        }
+        values = new byte[count];
+        depths = new int[count];
+        skips = new int[count];
+        firstIds = new int[count + 1];
+        Arrays.fill(skips, count);
+        int[] path = new int[longest];
+        int length = 0;
+        int node = 0;
+        for (int i = 0; i < ids.length; i++) {
+            byte[] token = tokens.get(ids[i]);
+            while (length > shared[i]) {
+                skips[path[--length]] = node;
+            }
+            while (length < token.length) {
+                values[node] = token[length];
+                depths[node] = length;
+                firstIds[node] = i;
+                path[length++] = node++;
+            }
+        }
+        firstIds[count] = ids.length;
+    }
+
+    /** The ids of the tokens that an automaton can read from a state. */
+    BitSet walk(Automaton.State from, Automaton automaton) {
+        BitSet allowed = new BitSet(ids.length);
+        Automaton.State[] path = new Automaton.State[longest + 1];
+        path[0] = from;
+        int node = 0;
+        while (node < values.length) {
+            Automaton.State state = automaton.step(path[depths[node]], values[node] & 0xFF);
+            if (state == null) {
+                node = skips[node];
+                continue;
+            }
+            path[depths[node] + 1] = state;
+            for (int i = firstIds[node]; i < firstIds[node + 1]; i++) {
+                allowed.set(ids[i]);
+            }
+            node++;
+        }
+        return allowed;
+    }
+}

@@ -1,0 +1,78 @@
+package org.steelworks.text.chat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class CallScannerTest {
+    private static final String CALL = "<tool_call>\n{\"name\": \"tide\", \"arguments\": {\"at\": 1.50}}\n</tool_call>";
+    private static final String FOUND = "[tide {\"at\": 1.50}]";
+    private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}");
+
+    /** The parts of an answer, which must be the same for pieces of every size. */
+    private static String scan(CallFormat format, int mostCalls, String answer) {
+        Set<String> results = new HashSet<>();
+        for (int size = 1; size <= answer.length(); size++) {
+            StringBuilder parts = new StringBuilder();
+            CallScanner scanner = new CallScanner(format, Set.of("tide"), mostCalls, new CallScanner.Listener() {
+                @Override
+                public void text(String text) {
+                    parts.append(text);
+                }
+
+                @Override
+                public void call(String name, String arguments) {
+                    parts.append('[').append(name).append(' ').append(arguments).append(']');
+                }
+            });
+            for (int at = 0; at < answer.length(); at += size) {
+                scanner.accept(answer.substring(at, Math.min(answer.length(), at + size)));
+            }
+            scanner.end();
+            results.add(parts.toString());
+        }
+        assertThat(results).hasSize(1);
+        return results.iterator().next();
+    }
+
+    @Test
+    void shouldSeparateCallsFromText() {
+        assertThat(scan(CallFormat.PLAIN, 9, "If a <b, <" + CALL + "\n" + CALL + "\n"))
+                .isEqualTo("If a <b, <" + FOUND + FOUND);
+        assertThat(scan(CallFormat.PLAIN, 1, "Wait.\n" + CALL + "\n" + CALL)).isEqualTo("Wait." + FOUND);
+    }
+
+    @Test
+    void shouldNotEndACallInsideAString() {
+        assertThat(scan(CallFormat.PLAIN, 9, CALL.replace("1.50", "\"\\\"}}</tool_call>\\\\\"")))
+                .isEqualTo("[tide {\"at\": \"\\\"}}</tool_call>\\\\\"}]");
+    }
+
+    @Test
+    void shouldReturnAMalformedCallAsText() {
+        for (String answer : List.of(
+                " plain text \n",
+                "ends with <tool_",
+                CALL.replace("tide", "unknown"),
+                CALL.replace("1.50", "one"),
+                CALL.replace("1.50", "\"open"),
+                CALL.replace("}}", "}} {}"),
+                CALL.replace("{\"at\": 1.50}", "[]"),
+                CALL.replace("</tool_call>", ""),
+                "<tool_call></tool_call>")) {
+            assertThat(scan(CallFormat.PLAIN, 9, answer)).isEqualTo(answer);
+        }
+    }
+
+    @Test
+    void shouldFindACallWithoutTagsOnlyAtTheStart() {
+        String call = "{\"name\": \"tide\", \"parameters\": {\"at\": 1.50}}";
+
+        assertThat(scan(BARE, 9, call)).isEqualTo(FOUND);
+        assertThat(scan(BARE, 9, "Write " + call)).isEqualTo("Write " + call);
+        assertThat(scan(BARE, 9, "{\"other\": 1} and")).isEqualTo("{\"other\": 1} and");
+    }
+}

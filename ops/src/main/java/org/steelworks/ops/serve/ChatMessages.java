@@ -1,0 +1,115 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ToolCall;
+
+/** Reads the messages of a chat request. Unknown keys are ignored, because clients send back whatever they have stored. */
+final class ChatMessages {
+    private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool");
+    private static final Map<String, String> ALIASES = Map.of("developer", "system", "function", "tool");
+    private static final Set<String> TEXT_PARTS = Set.of("text", "input_text", "output_text");
+    private static final Set<String> NOTHING = Set.of("[]", "{}", "false");
+    private static final String TEXT_ONLY = "models accept only text input";
+
+    private ChatMessages() {}
+
+    static List<ChatMessage> of(Fields fields) {
+        JsonNode given = fields.node("messages")
+                .filter(JsonNode::isArray)
+                .orElseThrow(() -> ApiError.invalid(
+                        "messages", "messages must be a list such as [{\"role\":\"user\",\"content\":\"…\"}]"));
+        if (given.isEmpty()) {
+            throw ApiError.invalid("messages", "messages is empty: give at least one");
+        }
+        List<ChatMessage> messages = new ArrayList<>();
+        for (int i = 0; i < given.size(); i++) {
+            messages.add(message(Fields.inside(given.get(i), "messages[" + i + "]")));
+        }
+        return messages;
+    }
+
+    private static ChatMessage message(Fields fields) {
+        String named = fields.text("role").orElse("");
+        String role = ALIASES.getOrDefault(named, named);
+        if (!ROLES.contains(role)) {
+            throw ApiError.invalid(
+                    fields.at("role"),
+                    fields.at("role") + " must be system, user, assistant or tool, not '" + role + "'");
+        }
+        fields.refuse("images", TEXT_ONLY, NOTHING)
+                .refuse("audio", TEXT_ONLY, NOTHING)
+                .refuse("prefix", "an answer is always a new message", NOTHING)
+                .refuse("partial", "an answer is always a new message", NOTHING);
+        List<ToolCall> calls = calls(fields);
+        if (!calls.isEmpty() && !role.equals("assistant")) {
+            throw ApiError.invalid(
+                    fields.at("tool_calls"), fields.at("tool_calls") + " is only for the role assistant");
+        }
+        return new ChatMessage(role, content(fields, role), calls);
+    }
+
+    private static String content(Fields fields, String role) {
+        String place = fields.at("content");
+        JsonNode content = fields.node("content").orElse(null);
+        if (content == null) {
+            if (role.equals("assistant") || role.equals("tool")) {
+                return "";
+            }
+            throw ApiError.invalid(place, place + " is missing");
+        }
+        if (content.isTextual()) {
+            return content.textValue();
+        }
+        JsonNode first = content.path(0);
+        if (role.equals("tool") && !first.isTextual() && !first.has("text") && !first.has("type")) {
+            // a result that is JSON itself, as fine-tuning reads it
+            return content.toString();
+        }
+        if (!content.isArray()) {
+            throw ApiError.invalid(place, place + " must be a string, not " + Fields.kind(content));
+        }
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < content.size(); i++) {
+            JsonNode part = content.get(i);
+            text.append(part.isTextual() ? part.textValue() : part(Fields.inside(part, place + "[" + i + "]")));
+        }
+        return text.toString();
+    }
+
+    private static String part(Fields part) {
+        String type = part.text("type").orElse("");
+        if (type.equals("refusal")) {
+            return part.text("refusal").orElse("");
+        }
+        if (!TEXT_PARTS.contains(type)) {
+            throw ApiError.unsupported(part.at("type"), part.at("type") + " must be text: " + TEXT_ONLY);
+        }
+        return part.text("text").orElse("");
+    }
+
+    private static List<ToolCall> calls(Fields message) {
+        List<ToolCall> calls = new ArrayList<>();
+        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"))));
+        if (calls.isEmpty()
+                && message.node("function_call").filter(call -> !call.isEmpty()).isPresent()) {
+            calls.add(call(message.object("function_call")));
+        }
+        return calls;
+    }
+
+    /** Arguments that are not JSON stay a string, as in fine-tuning. */
+    private static ToolCall call(Fields function) {
+        JsonNode arguments = function.node("arguments")
+                .filter(given -> !given.isTextual() || !given.textValue().isBlank())
+                .map(given ->
+                        given.isTextual() ? Fields.parse(given.textValue()).orElse(given) : given)
+                .orElseGet(JsonNodeFactory.instance::objectNode);
+        return new ToolCall(function.name(), arguments);
+    }
+}

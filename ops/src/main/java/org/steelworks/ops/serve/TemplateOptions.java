@@ -1,0 +1,66 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Reads the variables that a request gives to the chat template. Clients have several spellings for "do not think". */
+final class TemplateOptions {
+    private static final String THINKING = "enable_thinking";
+    private static final String EFFORT = "reasoning_effort";
+    private static final String KWARGS = "chat_template_kwargs";
+    private static final int MOST_OPTIONS = 64;
+    private static final Set<String> RESERVED =
+            Set.of("messages", "tools", "documents", "add_generation_prompt", "bos_token", "eos_token");
+    private static final Set<String> OFF = Set.of(
+            "false",
+            "\"none\"",
+            "{\"type\":\"disabled\"}",
+            "{\"enabled\":false}",
+            "{\"effort\":\"none\"}",
+            "{\"enabled\":false,\"exclude\":true}");
+
+    private TemplateOptions() {}
+
+    /**
+     * The variables by name. One that the template does not know is refused, unless it turns something off.
+     *
+     * @param known whether the template uses a variable
+     */
+    static Map<String, JsonNode> of(Fields fields, Predicate<String> known) {
+        Map<String, JsonNode> options = new HashMap<>();
+        for (String name : List.of(EFFORT, "reasoning", "thinking", "think", "include_reasoning", THINKING)) {
+            fields.node(name).ifPresent(value -> {
+                if (OFF.contains(value.toString())) {
+                    options.put(THINKING, BooleanNode.FALSE);
+                } else {
+                    options.put(name, checked(name, name, value, known));
+                }
+            });
+        }
+        fields.node(KWARGS).ifPresent(given -> {
+            Fields inside = Fields.inside(given, KWARGS);
+            if (given.size() > MOST_OPTIONS) {
+                throw ApiError.invalid(KWARGS, KWARGS + " has " + given.size() + " keys: give at most " + MOST_OPTIONS);
+            }
+            given.fieldNames().forEachRemaining(name -> inside.node(name)
+                    .ifPresent(value -> options.put(name, checked(inside.at(name), name, value, known))));
+        });
+        return options;
+    }
+
+    private static JsonNode checked(String place, String name, JsonNode value, Predicate<String> known) {
+        if (RESERVED.contains(name)) {
+            throw ApiError.unsupported(place, place + " is not supported: the server sets this variable; omit it");
+        }
+        if (!OFF.contains(value.toString()) && !known.test(name)) {
+            throw ApiError.unsupported(
+                    place, place + " is not supported: this model's chat template has no such setting; omit it");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,95 @@
+package org.steelworks.ops.serve;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The tools of a chat request, and which calls its answer may have.
+ *
+ * @param definitions for the chat template; null if there are none
+ * @param callable the functions that the answer may call, by name; empty if the answer is text
+ * @param required whether the answer must be a call
+ * @param parallel whether it may have several calls
+ * @param legacy whether the request has {@code functions}, so that the answer has {@code function_call}
+ */
+record ToolOptions(
+        JsonNode definitions, Map<String, Fields> callable, boolean required, boolean parallel, boolean legacy) {
+    static final ToolOptions NONE = new ToolOptions(null, Map.of(), false, false, false);
+
+    static ToolOptions of(Fields fields) {
+        ArrayNode definitions = JsonNodeFactory.instance.arrayNode();
+        Map<String, Fields> functions = new LinkedHashMap<>();
+        for (Fields tool : fields.objects("tools")) {
+            tool.refuse("type", "the only type of tool is function", Set.of("\"function\""));
+            add(tool.object("function"), functions);
+            definitions.add(tool.json());
+        }
+        List<Fields> older = fields.objects("functions");
+        boolean legacy = !older.isEmpty();
+        if (legacy && !functions.isEmpty()) {
+            throw ApiError.invalid("functions", "functions is the older form of tools: give one of them");
+        }
+        for (Fields function : older) {
+            add(function, functions);
+            definitions.addObject().put("type", "function").set("function", function.json());
+        }
+        String field = fields.node("function_call").isPresent()
+                        && (fields.node("tool_choice").isEmpty() || legacy)
+                ? "function_call"
+                : "tool_choice";
+        JsonNode choice = fields.ignore("tool_choice").node(field).orElse(TextNode.valueOf("auto"));
+        boolean parallel = fields.flag("parallel_tool_calls");
+        JsonNode given = functions.isEmpty() ? null : definitions;
+        if (choice.isObject() && !choice.isEmpty()) {
+            return new ToolOptions(given, named(fields.object(field), functions), true, false, legacy);
+        }
+        return switch (choice.isContainerNode() && choice.isEmpty() ? "auto" : choice.asText()) {
+            case "none", "false" -> new ToolOptions(given, Map.of(), false, false, legacy);
+            case "auto" ->
+                new ToolOptions(
+                        given,
+                        functions,
+                        false,
+                        !legacy
+                                && (parallel
+                                        || fields.node("parallel_tool_calls").isEmpty()),
+                        legacy);
+            case "required", "any" -> {
+                if (functions.isEmpty()) {
+                    throw ApiError.invalid(field, field + " requires a call, but tools is empty: give a function");
+                }
+                // a small model that is made to call tends to repeat the call, so several are allowed only on request
+                yield new ToolOptions(given, functions, true, parallel && !legacy, legacy);
+            }
+            default -> throw ApiError.invalid(field, field + " must be none, auto, required or a named function");
+        };
+    }
+
+    private static void add(Fields function, Map<String, Fields> functions) {
+        function.flag("strict");
+        if (function.node("parameters").isPresent()) {
+            function.object("parameters");
+        }
+        if (functions.put(function.name(), function) != null) {
+            throw ApiError.invalid(
+                    function.at("name"), function.at("name") + " repeats '" + function.name() + "': rename one");
+        }
+    }
+
+    private static Map<String, Fields> named(Fields choice, Map<String, Fields> functions) {
+        choice.refuse("type", "name one function, or send none, auto or required", Set.of("\"function\""));
+        Fields function = choice.node("function").isPresent() ? choice.object("function") : choice;
+        String name = function.name();
+        if (!functions.containsKey(name)) {
+            throw ApiError.invalid(
+                    function.at("name"), function.at("name") + " is '" + name + "', which is not among the tools");
+        }
+        return Map.of(name, functions.get(name));
+    }
+}
