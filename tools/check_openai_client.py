@@ -76,7 +76,8 @@ def check_schema(client: Any, model: str, schema: dict[str, Any], samples: int) 
             max_tokens=80,
         ).choices:
             if choice.finish_reason != "length":
-                jsonschema.validate(json.loads(choice.message.content), schema, format_checker=jsonschema.FormatChecker())
+                answer = json.loads(choice.message.content)
+                jsonschema.validate(answer, schema, format_checker=jsonschema.FormatChecker())
                 valid += 1
     print(f"schema {SCHEMAS.index(schema) + 1}: {valid} valid, {samples - valid} ended with length")
 
