@@ -19,6 +19,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
@@ -285,6 +286,19 @@ public final class LanguageModel implements AutoCloseable {
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         checkLength(block.length - 1);
         return onDevice("loss", () -> backend.loss(block, ignoreIndex, cancelled));
+    }
+
+    /** The likelihood of each continuation. Those that begin alike should come in one call, which can share that work. */
+    public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
+        for (Continuation text : continuations) {
+            checkLength(text.ids().length - 1);
+            int last = text.ids()[text.ids().length - 1];
+            if (last < 0 || last >= spec.vocabSize()) {
+                throw new IllegalArgumentException(
+                        "token id " + last + " is outside the vocabulary of " + spec.vocabSize());
+            }
+        }
+        return onDevice("likelihoods", () -> backend.likelihoods(continuations, cancelled));
     }
 
     /** Continues a prompt. The listener is called on the device thread. */

@@ -1,6 +1,8 @@
 package org.steelworks.eval.inference;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Digest128;
@@ -8,7 +10,9 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
+import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -48,6 +52,25 @@ record TorchBackend(FlatVectors weights, KernelLibrary library, SteelDecoder net
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         return network.loss(
                 MicroBatch.ofBlocks(block, 1, block.length - 1), views, CausalLmLoss.plain(ignoreIndex), cancelled);
+    }
+
+    @Override
+    public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
+        Decoder<?> decoder = decoder(0);
+        List<Likelihood> all = new ArrayList<>();
+        for (Continuation text : continuations) {
+            int[] ids = text.ids();
+            Decoder.Prefilled read = decoder.read(text.input(), 1, cancelled);
+            double sum = 0;
+            boolean greedy = true;
+            for (int i = text.first(); i < ids.length - 1; i++) {
+                TopLogProbs score = read.scores().get(i - 1);
+                sum += score.logProb();
+                greedy &= score.ids()[0] == ids[i];
+            }
+            all.add(new Likelihood(sum, greedy, 0).then(read.logits(), ids[ids.length - 1]));
+        }
+        return all;
     }
 
     @Override

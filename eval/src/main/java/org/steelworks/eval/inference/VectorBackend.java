@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.model.MicroBatchLoss;
@@ -61,6 +62,11 @@ record VectorBackend(VectorModel model, Digest128 digest, Map<String, String> fa
             });
         }
         return new MicroBatchLoss(losses.getSum() / losses.getCount(), losses.getSum(), losses.getCount());
+    }
+
+    @Override
+    public List<Likelihood> likelihoods(List<Continuation> continuations, BooleanSupplier cancelled) {
+        return new VectorLikelihoods(model, continuations, cancelled).compute();
     }
 
     @Override

@@ -31,6 +31,16 @@ public record Likelihood(double logProb, boolean greedy, float logit) {
         return new Likelihood(logProb + logit - (largest + StrictMath.log(sum)), greedy && logit == largest, logit);
     }
 
+    /** The same where the logarithm of the sum of the logits' exponentials is known. */
+    public Likelihood then(float[] vocabulary, int token, double logSumExp) {
+        float logit = vocabulary[token];
+        boolean mostLikely = greedy;
+        for (int i = 0; mostLikely && i < vocabulary.length; i++) {
+            mostLikely = vocabulary[i] <= logit;
+        }
+        return new Likelihood(logProb + logit - logSumExp, mostLikely, logit);
+    }
+
     /** Index of the most likely, the first of equal ones. */
     public static int best(List<Likelihood> choices) {
         int best = 0;
