@@ -108,7 +108,7 @@ final class DrawEstimate {
         double mass = 0;
         for (int i = from; i < to; i++) {
             double distance = largest - scaled[i];
-            if (distance <= reach && SamplingRule.rank(scaled[i], i) >= lowestRank) {
+            if (distance < reach || (distance == reach && SamplingRule.rank(scaled[i], i) >= lowestRank)) {
                 mass += FastExp.ofMinus(distance);
             }
         }

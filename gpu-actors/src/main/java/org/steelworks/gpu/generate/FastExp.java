@@ -12,8 +12,11 @@ final class FastExp {
 
     private static final int STEPS = 64;
 
-    /** The number of table cells. */
-    static final int CELLS = (int) (REACH * STEPS) + 1;
+    /** The number of table cells: a power of two above {@code REACH * STEPS}. */
+    static final int CELLS = 4096;
+
+    /** Adding this rounds a small number to an integer in the low bits of the sum, which is faster than a cast. */
+    private static final double ROUNDER = 0x1.8p52;
 
     /** Bounds the relative error: the first omitted term is at most (1/128)^4 / 24 = 1.6e-10. */
     static final double ERROR = 2e-10;
@@ -26,13 +29,12 @@ final class FastExp {
 
     /** The table cell of a distance from 0 to {@link #REACH}. It never decreases as the distance grows. */
     static int cell(double distance) {
-        return (int) (distance * STEPS + 0.5);
+        return (int) Double.doubleToRawLongBits(distance * STEPS + ROUNDER) & (CELLS - 1);
     }
 
     /** {@code exp(-distance)}, for a distance from 0 to {@link #REACH}. */
     static double ofMinus(double distance) {
-        int cell = cell(distance);
-        double rest = cell * (1.0 / STEPS) - distance;
-        return TABLE[cell] * ((1 + rest) + rest * rest * (0.5 + rest * (1.0 / 6)));
+        double rest = (distance * STEPS + ROUNDER - ROUNDER) * (1.0 / STEPS) - distance;
+        return TABLE[cell(distance)] * ((1 + rest) + rest * rest * (0.5 + rest * (1.0 / 6)));
     }
 }

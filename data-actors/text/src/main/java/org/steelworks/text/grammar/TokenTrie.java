@@ -18,6 +18,7 @@ public final class TokenTrie {
     private final int[] skips;
     private final int[] firstIds;
     private final int longest;
+    private final int words;
 
     /** @param tokens the bytes of each id; empty for a token that is never allowed */
     public TokenTrie(List<byte[]> tokens) {
@@ -28,6 +29,7 @@ public final class TokenTrie {
                 .mapToInt(Integer::intValue)
                 .toArray();
         longest = tokens.stream().mapToInt(token -> token.length).max().orElse(0);
+        words = tokens.size() / Long.SIZE + 1;
         int[] shared = new int[ids.length];
         int count = 0;
         for (int i = 0; i < ids.length; i++) {
@@ -61,7 +63,7 @@ public final class TokenTrie {
 
     /** The ids of the tokens that an automaton can read from a state. */
     BitSet walk(Automaton.State from, Automaton automaton) {
-        BitSet allowed = new BitSet(ids.length);
+        long[] allowed = new long[words];
         Automaton.State[] path = new Automaton.State[longest + 1];
         path[0] = from;
         int node = 0;
@@ -73,10 +75,10 @@ public final class TokenTrie {
             }
             path[depths[node] + 1] = state;
             for (int i = firstIds[node]; i < firstIds[node + 1]; i++) {
-                allowed.set(ids[i]);
+                allowed[ids[i] >>> 6] |= 1L << ids[i];
             }
             node++;
         }
-        return allowed;
+        return BitSet.valueOf(allowed);
     }
 }
