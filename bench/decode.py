@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Measures steel serve beside llama.cpp's server, with the same weights and the same requests.
 
-    python bench/decode.py --model FOLDER --gguf FILE [--int8] [--threads 1 2] [--pairs 3] [--steel ./steel]
+    python bench/decode.py --model FOLDER [--int8] [--threads 1 2] [--pairs 3] [--steel ./steel]
 
-FILE must hold the weights of FOLDER in the same type, or in Q8_0 with --int8. Both servers stay loaded and take turns.
+llama.cpp gets a GGUF export of FOLDER: bf16 if config.json says so, f32 otherwise, and q8_0 with --int8.
+Both servers stay loaded and take turns.
 Prints one line of JSON for each case, with median tokens per second and the median of the pairs' ratios.
 """
 
@@ -13,6 +14,7 @@ import random
 import re
 import statistics
 import subprocess
+import tempfile
 import time
 import urllib.request
 from collections.abc import Callable
@@ -94,27 +96,40 @@ def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
     report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
-    parser.add_argument("--model", required=True)
-    parser.add_argument("--gguf", required=True)
-    parser.add_argument("--int8", action="store_true")
-    parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
-    parser.add_argument("--positions", type=int, nargs="+", default=POSITIONS)
-    parser.add_argument("--pairs", type=int, default=3)
-    a = parser.parse_args()
+def export(a: argparse.Namespace, folder: str) -> str:
+    config = json.loads(Path(a.model, "config.json").read_text(encoding="utf-8"))
+    stored = "bf16" if config.get("dtype", config.get("torch_dtype")) == "bfloat16" else "f32"
+    file = str(Path(folder, "model.gguf"))
+    command = [a.steel, "export", a.model, "--format=gguf", "--dtype", "q8_0" if a.int8 else stored, "--out", file]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    return file
+
+
+def measure(a: argparse.Namespace, gguf: str) -> None:
     for threads in a.threads:
         serve = [a.steel, "serve", a.model, "--port=0", f"--slots={SEQUENCES}", f"--threads={threads}"]
         with subprocess.Popen(serve + ["--quantize=int8"] * a.int8, stdout=subprocess.PIPE, text=True) as server:
             try:
                 url = next(line.split()[1] for line in server.stdout or [] if line.startswith("Chat"))
-                compare([steel_server(url), llama_server(a.gguf, threads)], a, threads)
+                compare([steel_server(url), llama_server(gguf, threads)], a, threads)
                 status = Path(f"/proc/{server.pid}/status").read_text(encoding="utf-8")
                 peak = int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) >> 10
                 print(json.dumps({"threads": threads, "case": "memory", "steel_peak_mib": peak}), flush=True)
             finally:
                 server.terminate()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
+    parser.add_argument("--model", required=True)
+    parser.add_argument("--int8", action="store_true")
+    parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
+    parser.add_argument("--positions", type=int, nargs="+", default=POSITIONS)
+    parser.add_argument("--pairs", type=int, default=3)
+    a = parser.parse_args()
+    with tempfile.TemporaryDirectory() as folder:
+        measure(a, export(a, folder))
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@
     python bench/model_baseline.py --case transformers --model DIR --texts 1 8    transformers' generate
     python bench/model_baseline.py --case lm-eval --model DIR --exam DIR          lm-eval with transformers
     python bench/model_baseline.py --case sft --model DIR --rows FILE             fine-tuning with transformers
-    python bench/model_baseline.py --case llama.cpp --model DIR --texts 1 8       llama.cpp
+    python bench/model_baseline.py --case llama.cpp --model DIR --gguf FILE       llama.cpp
     python bench/model_baseline.py --case known                                   which programs are installed
 
 One JSON object on the last line of standard output. Loading is not timed, and everything runs once before it is.
@@ -19,13 +19,14 @@ import sys
 import time
 from pathlib import Path
 
-NEEDS = {"transformers": ["transformers"], "lm-eval": ["lm_eval", "transformers"], "llama.cpp": ["xllamacpp", "gguf"]}
+NEEDS = {"transformers": ["transformers"], "lm-eval": ["lm_eval", "transformers"], "llama.cpp": ["xllamacpp"]}
 
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--case", required=True, choices=["known", "sft", *NEEDS])
     parser.add_argument("--model", help="folder of the exported model")
+    parser.add_argument("--gguf", help="the same model from steel export --format gguf")
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--texts", type=int, nargs="+", default=[1], help="written side by side")
     parser.add_argument("--seq", type=int, default=64, help="tokens of a prompt")
@@ -88,58 +89,17 @@ def generate(a):
     return {"seconds": paces}
 
 
-def to_gguf(folder):
-    """Writes the model as llama.cpp reads it, beside it, and returns the file; for Qwen2's architecture."""
-    import gguf
-    from safetensors import safe_open
-
-    folder = Path(folder)
-    config = json.loads((folder / "config.json").read_text())
-    words = json.loads((folder / "tokenizer.json").read_text())
-    target, layers = folder / "model.gguf", config["num_hidden_layers"]
-    writer = gguf.GGUFWriter(target, "qwen2")
-    writer.add_block_count(layers)
-    writer.add_context_length(config["max_position_embeddings"])
-    writer.add_embedding_length(config["hidden_size"])
-    writer.add_feed_forward_length(config["intermediate_size"])
-    writer.add_head_count(config["num_attention_heads"])
-    writer.add_head_count_kv(config["num_key_value_heads"])
-    writer.add_layer_norm_rms_eps(config["rms_norm_eps"])
-    writer.add_rope_freq_base(config["rope_theta"])
-    writer.add_file_type(gguf.LlamaFileType.ALL_F32)
-    # prompts come as ids; what no token has is filled up
-    tokens = [f"<unused {i}>" for i in range(config["vocab_size"])]
-    for token, i in words["model"]["vocab"].items():
-        tokens[i] = token
-    merges = [merge if isinstance(merge, str) else " ".join(merge) for merge in words["model"]["merges"]]
-    writer.add_tokenizer_model("gpt2")
-    writer.add_tokenizer_pre("qwen2")
-    writer.add_token_list(tokens)
-    writer.add_token_types([gguf.TokenType.NORMAL] * len(tokens))
-    writer.add_token_merges(merges)
-    writer.add_eos_token_id(len(tokens) - 1)
-    names = gguf.get_tensor_name_map(gguf.MODEL_ARCH.QWEN2, layers)
-    with safe_open(folder / "model.safetensors", framework="np") as weights:
-        for name in weights.keys():
-            writer.add_tensor(names.get_name(name, try_suffixes=(".weight", ".bias")), weights.get_tensor(name))
-    writer.write_header_to_file()
-    writer.write_kv_data_to_file()
-    writer.write_tensors_to_file()
-    writer.close()
-    return target
-
-
 def llama(a):
     import random
     from concurrent.futures import ThreadPoolExecutor
 
     import xllamacpp
 
-    file, draw, paces = to_gguf(a.model), random.Random(1), {}
+    draw, paces = random.Random(1), {}
     vocabulary = json.loads(Path(a.model, "config.json").read_text())["vocab_size"]
     for texts in a.texts:
         params = xllamacpp.CommonParams()
-        params.model.path = str(file)
+        params.model.path = a.gguf
         params.port = 0
         params.n_parallel = texts
         params.n_ctx = texts * (a.seq + a.new_tokens)

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.TreeMap;
 import org.steelworks.text.bpe.MergeList;
@@ -22,6 +23,15 @@ import org.steelworks.text.bpe.Vocabulary;
  */
 public record TokenizerDefinition(ObjectNode frame, Vocabulary vocabulary, MergeList merges) {
     private static final ObjectWriter NODES = TokenizerFolder.JSON.writer();
+
+    /**
+     * Reads the definition of a tokenizer's folder.
+     *
+     * @throws InvalidTokenizer when files are missing or wrong
+     */
+    public static TokenizerDefinition read(Path folder) throws IOException {
+        return DefinitionReader.read(new TokenizerFolder(folder));
+    }
 
     /** Writes a frame with vocabulary and merges in their places; keys are sorted, merges are texts. */
     public void write(ObjectNode withFrame, OutputStream out) throws IOException {

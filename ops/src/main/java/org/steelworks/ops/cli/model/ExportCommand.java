@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.model;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
@@ -17,6 +19,7 @@ import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.jobs.export.ExportDetails;
+import org.steelworks.ops.jobs.export.GgufFiles;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import picocli.CommandLine.Command;
@@ -25,10 +28,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel export}: a checkpoint as a Hugging Face folder. */
+/** {@code steel export}: a checkpoint as a Hugging Face folder or a GGUF file. */
 @Command(
         name = "export",
-        description = "Export a checkpoint as a Hugging Face model folder (safetensors).",
+        description = "Export a checkpoint as a Hugging Face model folder (safetensors), or as a GGUF file for"
+                + " llama.cpp and Ollama.",
         mixinStandardHelpOptions = true)
 public final class ExportCommand implements Callable<Integer> {
     @Spec
@@ -42,13 +46,25 @@ public final class ExportCommand implements Callable<Integer> {
                     + " used.")
     private Path checkpoint;
 
-    @Option(names = "--out", required = true, paramLabel = "D", description = "Folder to create.")
+    @Option(
+            names = "--out",
+            required = true,
+            paramLabel = "D",
+            description = "Folder to create, or the file with --format gguf.")
     private Path out;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            description = "safetensors, or gguf for one file with an Ollama Modelfile beside it"
+                    + " (default: ${DEFAULT-VALUE}).")
+    private String format = "safetensors";
 
     @Option(
             names = "--dtype",
             paramLabel = "TYPE",
-            description = "Data type of the weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
+            description = "Data type of the weights: float32 or bfloat16; for GGUF f32, f16, bf16 or q8_0"
+                    + " (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
 
     @Option(
@@ -68,11 +84,18 @@ public final class ExportCommand implements Callable<Integer> {
     @Option(
             names = "--name",
             paramLabel = "TEXT",
-            description = "Model name in the model card (default: the name of D).")
+            description = "Model name in the model card or GGUF file (default: the name of D).")
     private String name;
 
     @Override
     public Integer call() throws IOException {
+        if (format.equals("gguf")) {
+            return exportGguf();
+        }
+        if (!format.equals("safetensors")) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
+        }
         try (ModelFolder model = ModelFolder.open(checkpoint)) {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path words = tokenizer(model);
@@ -92,6 +115,28 @@ public final class ExportCommand implements Callable<Integer> {
                                             + " was found: give one with --tokenizer"
                                     : ""));
             spec.commandLine().getOut().println(report.folder());
+        }
+        return 0;
+    }
+
+    private int exportGguf() throws IOException {
+        GgufType type = GgufType.of(dtype)
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE,
+                        "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16 or q8_0"));
+        if (!scores.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        try (ModelFolder model = ModelFolder.open(checkpoint)) {
+            model.notes().forEach(err::println);
+            Path words = tokenizer(model);
+            String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
+            GgufFiles files = GgufFiles.export(title, model, words, usage(model, words), type, out);
+            files.notes().forEach(err::println);
+            err.println("wrote " + files.bytes() + " bytes as " + type.key() + ", and " + files.modelfile()
+                    + " for ollama create");
+            spec.commandLine().getOut().println(files.file());
         }
         return 0;
     }

@@ -92,6 +92,9 @@ public record TorchBaseline(String python, Path script) {
                 Integer.toString(newTokens),
                 "--texts"));
         texts.forEach(number -> arguments.add(Integer.toString(number)));
+        if (program.equals("llama.cpp")) {
+            arguments.addAll(List.of("--gguf", UntrainedFolder.gguf(model).toString()));
+        }
         return run(arguments, offline(folder), folder).path("seconds");
     }
 

@@ -4,12 +4,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.jobs.export.GgufFiles;
 
 /** A model as training begins with it, in a folder that other programs load too: how fast it is does not depend on its weights. */
 final class UntrainedFolder {
@@ -37,5 +41,16 @@ final class UntrainedFolder {
                         },
                         folder.resolve("model"))
                 .folder();
+    }
+
+    /** The f32 GGUF export of such a folder. The first call writes it beside the folder. */
+    static Path gguf(Path model) throws IOException {
+        Path file = model.resolveSibling("model.gguf");
+        if (!Files.exists(file)) {
+            try (ModelFolder opened = ModelFolder.open(model)) {
+                GgufFiles.export("model", opened, model, ModelUsage.PRETRAINED, GgufType.F32, file);
+            }
+        }
+        return file;
     }
 }

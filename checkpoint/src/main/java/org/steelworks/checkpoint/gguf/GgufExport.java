@@ -1,0 +1,101 @@
+package org.steelworks.checkpoint.gguf;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.store.Store;
+
+/**
+ * Writes a GGUF file under a temporary name and renames it when it is complete. Streams the weights in pieces of about
+ * 1 MiB, or of one attention head.
+ *
+ * @param title the model's name in the file
+ * @param type of the matrices
+ */
+public record GgufExport(String title, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
+
+    private static final int QUANTIZATION_VERSION = 2;
+
+    /**
+     * What was written.
+     *
+     * @param widened matrices that are stored in f16 because their rows do not consist of whole blocks
+     */
+    public record Report(long bytes, int widened) {}
+
+    /**
+     * Writes the file {@code name} in the root of a store, and replaces a file of that name.
+     *
+     * @throws FormatException if the type cannot represent a weight
+     */
+    public Report write(WeightSource weights, Store store, String name) throws IOException {
+        List<GgufTensor> tensors = GgufTensors.of(architecture, weights, type);
+        String temporary = name + ".tmp";
+        try {
+            long bytes = write(tensors, store, temporary);
+            store.rename(temporary, name);
+            store.syncFolder("");
+            long widened = tensors.stream()
+                    .filter(tensor -> tensor.shape().rank() > 1 && tensor.type() != type)
+                    .count();
+            return new Report(bytes, (int) widened);
+        } catch (IOException | RuntimeException e) {
+            try {
+                store.delete(temporary);
+            } catch (IOException left) {
+                e.addSuppressed(left);
+            }
+            throw e;
+        }
+    }
+
+    private long write(List<GgufTensor> tensors, Store store, String name) throws IOException {
+        int largestPiece = tensors.stream().mapToInt(GgufTensor::piece).max().orElseThrow();
+        ByteBuffer wide = buffer(largestPiece);
+        ByteBuffer encoded = buffer(largestPiece);
+        try (Store.Output out = store.create(name)) {
+            out.write(header().finish(tensors));
+            for (GgufTensor tensor : tensors) {
+                long elements = tensor.shape().elements();
+                for (long first = 0; first < elements; first += tensor.piece()) {
+                    int bytes = (int) Math.min(tensor.piece(), elements - first) * Float.BYTES;
+                    tensor.values().read(first, wide.clear().limit(bytes));
+                    encode(tensor, wide.rewind(), encoded.clear());
+                    out.write(encoded.flip());
+                }
+                out.write(ByteBuffer.allocate(GgufHeader.padding(tensor.bytes())));
+            }
+            out.sync();
+            return out.size();
+        }
+    }
+
+    private GgufHeader header() {
+        GgufHeader header = new GgufHeader();
+        header.putText("general.architecture", architecture.name());
+        header.putText("general.name", title);
+        header.putCount("general.file_type", type.fileCode());
+        header.putCount("general.quantization_version", QUANTIZATION_VERSION);
+        architecture.describe(header);
+        vocabulary.describe(header);
+        return header;
+    }
+
+    private static void encode(GgufTensor tensor, ByteBuffer in, ByteBuffer out) {
+        try {
+            tensor.type().encode(in, out);
+        } catch (ArithmeticException e) {
+            throw new FormatException(
+                    "tensor " + tensor.name() + " has the weight " + e.getMessage() + ", which "
+                            + tensor.type().key() + " cannot represent: export with --dtype bf16 or f32",
+                    e);
+        }
+    }
+
+    private static ByteBuffer buffer(int elements) {
+        return ByteBuffer.allocate(elements * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    }
+}

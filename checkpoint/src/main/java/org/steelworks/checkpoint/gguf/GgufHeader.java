@@ -1,0 +1,112 @@
+package org.steelworks.checkpoint.gguf;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Builds the start of a GGUF file of version 3: the metadata in the order of the calls, then the tensor directory. */
+final class GgufHeader {
+
+    private static final int MAGIC = 0x46554747;
+    private static final int VERSION = 3;
+    private static final int ALIGNMENT = 32;
+    private static final int UINT32 = 4;
+    private static final int INT32 = 5;
+    private static final int FLOAT32 = 6;
+    private static final int BOOL = 7;
+    private static final int STRING = 8;
+    private static final int ARRAY = 9;
+
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private long keys;
+
+    /** The number of zero bytes that follow a header or tensor of this size. */
+    static int padding(long bytes) {
+        return Math.floorMod(-bytes, ALIGNMENT);
+    }
+
+    void putCount(String key, int value) {
+        key(key, UINT32);
+        int32(value);
+    }
+
+    void putFloat(String key, double value) {
+        key(key, FLOAT32);
+        int32(Float.floatToRawIntBits((float) value));
+    }
+
+    void putFlag(String key, boolean value) {
+        key(key, BOOL);
+        body.write(value ? 1 : 0);
+    }
+
+    void putText(String key, String value) {
+        key(key, STRING);
+        text(value);
+    }
+
+    void putTexts(String key, List<String> values) {
+        array(key, STRING, values.size());
+        values.forEach(this::text);
+    }
+
+    void putIntegers(String key, List<Integer> values) {
+        array(key, INT32, values.size());
+        values.forEach(this::int32);
+    }
+
+    /** Appends the directory and returns the padded header. The builder must not be used afterwards. */
+    ByteBuffer finish(List<GgufTensor> tensors) {
+        long offset = 0;
+        for (GgufTensor tensor : tensors) {
+            text(tensor.name());
+            int32(tensor.shape().rank());
+            for (int axis = tensor.shape().rank() - 1; axis >= 0; axis--) {
+                int64(tensor.shape().extent(axis));
+            }
+            int32(tensor.type().tensorCode());
+            int64(offset);
+            offset += tensor.bytes() + padding(tensor.bytes());
+        }
+        int size = 2 * Integer.BYTES + 2 * Long.BYTES + body.size();
+        return ByteBuffer.allocate(size + padding(size))
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(MAGIC)
+                .putInt(VERSION)
+                .putLong(tensors.size())
+                .putLong(keys)
+                .put(body.toByteArray())
+                .clear();
+    }
+
+    private void array(String key, int type, int length) {
+        key(key, ARRAY);
+        int32(type);
+        int64(length);
+    }
+
+    private void key(String key, int type) {
+        keys++;
+        text(key);
+        int32(type);
+    }
+
+    private void text(String value) {
+        byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+        int64(bytes.length);
+        body.writeBytes(bytes);
+    }
+
+    private void int64(long value) {
+        int32((int) value);
+        int32((int) (value >>> Integer.SIZE));
+    }
+
+    private void int32(int value) {
+        for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
+            body.write(value >>> shift);
+        }
+    }
+}
