@@ -43,8 +43,8 @@ public final class OwnTextRun {
     private static final String CLEANING = "steel-text-corrected";
     /** Training gets this long even if the earlier stages have used the budget. */
     private static final double LEAST_SECONDS = 15;
-    /** The probe does not include the time that workers wait for each other and for the node. */
-    private static final double OPTIMISM = 1.5;
+    /** The probe does not include the time that workers wait for each other. */
+    private static final double OPTIMISM = 1.35;
     /** Fewer tokens do not give a model that writes coherent text. */
     private static final long ENOUGH_TOKENS = 10_000_000;
 

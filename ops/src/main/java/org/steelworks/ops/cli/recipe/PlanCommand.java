@@ -152,7 +152,7 @@ public final class PlanCommand implements Callable<Integer> {
                 spec.commandLine().getErr());
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(read);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
-        List<String> misfits = misfits(plan, lab ? count : layout.perMachine());
+        List<String> misfits = misfits(plan, layout.onHost());
         misfits.forEach(misfit -> spec.commandLine().getErr().println("does not fit: " + misfit));
         if (!missing.isEmpty()) {
             return CommandFailure.USAGE;
@@ -257,7 +257,7 @@ public final class PlanCommand implements Callable<Integer> {
         long checkpoint = table.elements() * STATE_BYTES;
         NetworkPlan network = machines > 1 ? network(plan, run, layout) : null;
         try {
-            PaceProbe probe = new PaceProbe(run, workload);
+            PaceProbe probe = new PaceProbe(run, workload, layout.onHost());
             PacePlan pace = probe.plan(layout, network);
             if (network != null) {
                 scaling(plan, probe, layout, network);

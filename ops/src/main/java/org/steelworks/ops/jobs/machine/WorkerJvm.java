@@ -1,9 +1,12 @@
 package org.steelworks.ops.jobs.machine;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +58,21 @@ public final class WorkerJvm {
             flags.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
         }
         return flags;
+    }
+
+    /**
+     * Writes the compiler directives of a worker, and returns the flags that use them. They only save time, so there are no flags if
+     * the disk has no room.
+     *
+     * @param file of this process alone, because a JVM refuses to start with a file that is being written
+     */
+    public static List<String> limitC2(Path file) {
+        try (InputStream text = WorkerJvm.class.getResourceAsStream("worker-compiler.json")) {
+            Files.copy(text, file, StandardCopyOption.REPLACE_EXISTING);
+            return List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:CompilerDirectivesFile=" + file);
+        } catch (IOException e) {
+            return List.of();
+        }
     }
 
     /** Flags that start a JVM from that archive, and without a word where it is gone or does not fit. */

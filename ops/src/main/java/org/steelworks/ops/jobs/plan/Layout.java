@@ -13,6 +13,9 @@ import org.steelworks.gpu.plan.TrafficPlan;
  * @param lab whether the machines share this machine's CPUs, as those of {@code steel lab} do
  */
 public record Layout(int workers, int machines, boolean lab) {
+    /** A machine's node, its media driver and the workers' polling threads use this part of a core. Measured in the lab. */
+    private static final double BACKGROUND_CORES = 0.2;
+
     public static Layout local(int workers) {
         return new Layout(workers, 1, false);
     }
@@ -27,9 +30,15 @@ public record Layout(int workers, int machines, boolean lab) {
         return new Layout(perMachine() * count, count, lab);
     }
 
-    /** Cores of one machine. */
+    /** Workers that compute on this host. */
+    public int onHost() {
+        return lab ? workers : perMachine();
+    }
+
+    /** Cores that one machine has for computing and for transfers. */
     public double cores() {
-        return Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
+        double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
+        return Math.max(all / 2, all - BACKGROUND_CORES);
     }
 
     /** Holders of each bucket. */

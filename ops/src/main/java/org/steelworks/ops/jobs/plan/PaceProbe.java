@@ -1,9 +1,13 @@
 package org.steelworks.ops.jobs.plan;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
@@ -36,6 +40,9 @@ public final class PaceProbe {
 
     private static final long MAX_LAYER_PARAMETERS = 20_000_000;
 
+    /** Each copy of the probe takes the memory of a few layers. */
+    private static final int MAX_COPIES = 4;
+
     private static final long SEED = 1;
 
     private final RunSpec run;
@@ -50,33 +57,61 @@ public final class PaceProbe {
 
     /** Measures, which takes a few seconds and the memory of a few layers. */
     public PaceProbe(RunSpec run, Workload workload) {
+        this(run, workload, 1);
+    }
+
+    /** @param workers that will compute side by side on this machine, and compete for its caches and memory bandwidth */
+    public PaceProbe(RunSpec run, Workload workload, int workers) {
         ObjectiveSpec objective = run.objective();
         this.run = run;
         this.workload = workload;
         this.train = objective == null ? run.train() : run.train().withRows(objective.rows());
         this.shape = Shape.of(train, run.model().spec(), workload.length());
-        this.times = measure(run, shape);
+        int fitting = Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
+        int copies = train.device() == TrainSpec.Device.CUDA ? 1 : Math.min(Math.min(workers, MAX_COPIES), fitting);
+        this.times = measure(run, shape, Math.max(1, copies));
         this.generationSeconds =
                 objective == null || objective.grpo() == null ? 0 : GenerationProbe.measure(run, shape);
     }
 
-    private static Times measure(RunSpec run, Shape shape) {
-        try (DeviceThread device =
-                DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
-            return device.call("measure steps", () -> {
-                try (KernelLibrary library = KernelLibrary.open()) {
-                    int layers = deepLayers(run.model().spec());
-                    double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
-                    double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
-                    return new Times(
-                            one,
-                            one + (deep - one) / (layers - 1),
-                            seconds(library, run, shape, 1, shape.largeVocab(), 1),
-                            seconds(library, run, shape, 1, shape.smallVocab(), 2));
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
+    /** The mean of copies that run at the same time. */
+    private static Times measure(RunSpec run, Shape shape, int copies) {
+        List<DeviceThread> devices = new ArrayList<>();
+        try {
+            while (devices.size() < copies) {
+                devices.add(DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
+            }
+            List<CompletableFuture<Times>> others = devices.stream()
+                    .skip(1)
+                    .map(device -> device.submit("measure steps", () -> measure(run, shape)))
+                    .toList();
+            Times first = devices.get(0).call("measure steps", () -> measure(run, shape));
+            List<Times> all = Stream.concat(Stream.of(first), others.stream().map(CompletableFuture::join))
+                    .toList();
+            return new Times(
+                    mean(all, Times::one),
+                    mean(all, Times::twoLayers),
+                    mean(all, Times::largeVocab),
+                    mean(all, Times::twoLeaves));
+        } finally {
+            devices.forEach(DeviceThread::close);
+        }
+    }
+
+    private static double mean(List<Times> all, ToDoubleFunction<Times> seconds) {
+        return all.stream().mapToDouble(seconds).average().orElseThrow();
+    }
+
+    private static Times measure(RunSpec run, Shape shape) throws IOException, InterruptedException {
+        try (KernelLibrary library = KernelLibrary.open()) {
+            int layers = deepLayers(run.model().spec());
+            double one = seconds(library, run, shape, 1, shape.smallVocab(), 1);
+            double deep = seconds(library, run, shape, layers, shape.smallVocab(), 1);
+            return new Times(
+                    one,
+                    one + (deep - one) / (layers - 1),
+                    seconds(library, run, shape, 1, shape.largeVocab(), 1),
+                    seconds(library, run, shape, 1, shape.smallVocab(), 2));
         }
     }
 

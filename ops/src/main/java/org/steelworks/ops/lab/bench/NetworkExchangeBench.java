@@ -23,7 +23,7 @@ import org.steelworks.ops.lab.Lab;
  */
 public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, int pairs, Consumer<String> progress) {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int WARM_UP = 60;
+    private static final int WARM_UP = 30;
     /** Each lab machine has its own ports. */
     private static final int DATA_PORT = 7711;
 
@@ -65,7 +65,9 @@ public record NetworkExchangeBench(ExchangeBench bench, TorchBaseline baseline, 
         progress.accept("pair %d of %d: %s %.2f GB/s".formatted(pair, pairs, name, rate));
     }
 
-    private ExchangeBench.Sample ours(Lab lab, List<String> flags, Path folder) throws IOException {
+    private ExchangeBench.Sample ours(Lab lab, List<String> settings, Path folder) throws IOException {
+        List<String> flags = new ArrayList<>(WorkerJvm.limitC2(folder.resolve("compiler.json")));
+        flags.addAll(settings);
         List<String> addresses = new ArrayList<>();
         for (int machine = 1; machine <= bench.members(); machine++) {
             addresses.add(lab.address(machine) + ":" + DATA_PORT);

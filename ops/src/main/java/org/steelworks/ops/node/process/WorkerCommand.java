@@ -1,7 +1,6 @@
 package org.steelworks.ops.node.process;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -24,8 +23,6 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     /** A log beyond this size is moved aside before the next start; one older log is kept. */
     private static final long MAX_LOG_BYTES = 16L << 20;
 
-    private static final String DIRECTIVES = "worker-compiler.json";
-
     WorkerCommand {
         arguments = List.copyOf(arguments);
         environment = Map.copyOf(environment);
@@ -43,8 +40,6 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         List<String> flags = new ArrayList<>(settings.jvmFlags());
         // without heap a thread would end alone, and the others wait for it
         flags.add("-XX:+ExitOnOutOfMemoryError");
-        flags.add("-XX:+UnlockDiagnosticVMOptions");
-        flags.add("-XX:CompilerDirectivesFile=" + directives(log));
         // a percent sign would begin a place holder
         flags.add("-XX:ErrorFile="
                 + log.resolveSibling("worker-" + slot + "-crash.log").toString().replace("%", "%%"));
@@ -62,11 +57,6 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         return new WorkerCommand(arguments, environment, log);
     }
 
-    /** Each slot has its own copy, because a JVM refuses to start with a file that is being written. */
-    private static Path directives(Path log) {
-        return log.resolveSibling("." + log.getFileName() + ".compiler");
-    }
-
     /** Where the output of the next process begins in the log, which is moved aside where it is long. */
     long prepareLog() throws IOException {
         if (Files.exists(log) && Files.size(log) > MAX_LOG_BYTES) {
@@ -78,24 +68,14 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     /** Starts the process; its standard input stays open until this process ends or closes it. */
     Process start() throws IOException {
         Files.createDirectories(log.getParent());
-        ProcessBuilder builder = new ProcessBuilder(withDirectives());
+        List<String> command = new ArrayList<>(arguments);
+        command.addAll(1, WorkerJvm.limitC2(log.resolveSibling("." + log.getFileName() + ".compiler")));
+        ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         Process process = builder.start();
         OomScore.raise(process.pid());
         return process;
-    }
-
-    /** The arguments, without the compiler's directives if the disk has no room for them. They only save time. */
-    private List<String> withDirectives() {
-        try (InputStream text = WorkerCommand.class.getResourceAsStream(DIRECTIVES)) {
-            Files.copy(text, directives(log), StandardCopyOption.REPLACE_EXISTING);
-            return arguments;
-        } catch (IOException e) {
-            return arguments.stream()
-                    .filter(flag -> !flag.startsWith("-XX:CompilerDirectivesFile="))
-                    .toList();
-        }
     }
 }
