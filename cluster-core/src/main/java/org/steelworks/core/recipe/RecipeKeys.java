@@ -550,7 +550,13 @@ final class RecipeKeys {
                 new ValueType.Choice(EvaluationSpec.SPLITS),
                 builtIn("usual"),
                 SCORING,
-                "Dataset split; usual: val for ceval, test for the others.");
+                "Dataset split; usual: val for ceval, hellaswag, piqa and winogrande, test for the others.");
+        key(
+                "eval.reward",
+                new ValueType.Choice(EvaluationSpec.REWARDS),
+                builtIn(EvaluationSpec.EXACT),
+                SCORING,
+                "How the task examples is scored: by exact match or by a built-in reward of GRPO.");
         key(
                 "eval.checkpoints",
                 new ValueType.Choice(EvaluationSpec.CHECKPOINTS),

@@ -355,6 +355,12 @@ public final class RecipeReader {
                     "the value " + tasks + " is not a list of distinct, known tasks",
                     "There are " + String.join(", ", EvaluationSpec.TASKS));
         }
+        if (!EvaluationSpec.EXACT.equals(values.text("eval.reward")) && !tasks.contains("examples")) {
+            values.contradiction(
+                    "eval.reward",
+                    "a reward scores only the task examples",
+                    "Add examples to eval.tasks, or leave out eval.reward");
+        }
         boolean chat = (boolean) values.get("eval.chat");
         boolean letters = (boolean) values.get("eval.letters");
         boolean reasoned = (boolean) values.get("eval.reasoned");
@@ -379,6 +385,7 @@ public final class RecipeReader {
                         (boolean) values.get("eval.letters"),
                         values.text("eval.style"),
                         values.text("eval.split"),
+                        values.text("eval.reward"),
                         values.text("eval.checkpoints"),
                         values.choice("eval.device", TrainSpec.Device.class),
                         values.choice("eval.precision", TrainSpec.Precision.class)),

@@ -1,6 +1,7 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Which model an evaluation scores, and on what.
@@ -17,6 +18,7 @@ import java.util.List;
  * @param letters whether exams that are asked in a chat are asked by letters
  * @param style whose questions, one of {@link #STYLES}
  * @param split part of the exams' data, one of {@link #SPLITS}
+ * @param reward scores the task {@code examples}, one of {@link #REWARDS}
  * @param checkpoints which of a run, one of {@link #CHECKPOINTS}
  * @param device what computes the model
  * @param precision of its matrix products
@@ -34,6 +36,7 @@ public record EvaluationSpec(
         boolean letters,
         String style,
         String split,
+        String reward,
         String checkpoints,
         TrainSpec.Device device,
         TrainSpec.Precision precision) {
@@ -51,7 +54,29 @@ public record EvaluationSpec(
     public static final List<String> CHECKPOINTS = List.of("newest", ALL);
 
     /** Tasks that there are. */
-    public static final List<String> TASKS = List.of("cmmlu", "ceval", "mmlu", "gsm8k", "humaneval", "ppl");
+    public static final List<String> TASKS = List.of(
+            "cmmlu",
+            "ceval",
+            "mmlu",
+            "gsm8k",
+            "humaneval",
+            "ppl",
+            "hellaswag",
+            "arc_easy",
+            "arc_challenge",
+            "piqa",
+            "winogrande",
+            "openbookqa",
+            "bpb",
+            "examples");
+
+    /** The reward that compares an answer with its reference. */
+    public static final String EXACT = "exact";
+
+    /** Exact match, and the built-in rewards of GRPO. */
+    public static final List<String> REWARDS = Stream.concat(Stream.of(EXACT), ObjectiveSpec.Grpo.REWARDS.stream())
+            .distinct()
+            .toList();
 
     public EvaluationSpec {
         tasks = List.copyOf(tasks);

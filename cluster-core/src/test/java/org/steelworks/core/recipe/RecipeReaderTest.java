@@ -456,6 +456,7 @@ class RecipeReaderTest {
                         false,
                         "original",
                         "usual",
+                        "exact",
                         "newest",
                         TrainSpec.Device.CPU,
                         TrainSpec.Precision.FP32));

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /** Finds out from two files of results whether models were asked in the same way. */
 final class AskedRule {
-    private static final List<String> WAYS = List.of("style", "split", "num_fewshot");
+    private static final List<String> WAYS = List.of("style", "split", "num_fewshot", "reward");
     /** They say which model it is: to differ in it is what a comparison is for. */
     private static final Set<String> MODEL = Set.of("pretrained", "weights_digest", "tokenizer_digest");
 

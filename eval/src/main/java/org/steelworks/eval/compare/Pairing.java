@@ -10,9 +10,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.eval.result.ResultFiles;
+import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.source.InvalidTaskData;
 
 /** Reads two evaluations and finds the questions that both were asked, one task at a time. */
@@ -174,7 +176,10 @@ final class Pairing {
 
     private ComparedTask row(
             String name, Tally tally, long otherPrompts, List<Difference> differences, List<Reason> remarks) {
-        String metric = score(first, name, "acc") == null && score(second, name, "acc") == null ? "loss" : "acc";
+        String metric = Stream.of("acc", ScoreReport.BITS_PER_BYTE)
+                .filter(one -> score(first, name, one) != null || score(second, name, one) != null)
+                .findFirst()
+                .orElse("loss");
         return new ComparedTask(
                 name,
                 isGroup(first, name),

@@ -1,6 +1,7 @@
 package org.steelworks.eval.compare;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.eval.task.answer.ChoiceItem;
@@ -34,17 +35,20 @@ public record Question(
     /** From the lines of the two samples files. */
     static Question of(String task, Outcome outcome, JsonNode first, JsonNode second) {
         JsonNode doc = first.path("doc");
-        List<String> options = ChoiceItem.LETTERS.stream()
+        List<String> options = new ArrayList<>();
+        ChoiceItem.LETTERS.stream()
                 .filter(doc::has)
-                .map(letter -> cut(doc.path(letter).asText()))
-                .toList();
+                .forEach(letter -> options.add(cut(doc.path(letter).asText())));
+        doc.path("choices").forEach(option -> options.add(cut(option.asText())));
+        String right = doc.path("gold").isInt()
+                ? Character.toString('A' + Math.floorMod(doc.path("gold").intValue(), 26))
+                : cut(first.path("target").asText());
         String text = Stream.of("Question", "question", "prompt")
                 .filter(doc::has)
                 .findFirst()
                 .map(name -> doc.path(name).asText())
                 .orElseGet(doc::toString);
-        return new Question(
-                task, outcome, cut(text), options, cut(first.path("target").asText()), answer(first), answer(second));
+        return new Question(task, outcome, cut(text), options, right, answer(first), answer(second));
     }
 
     private static Answer answer(JsonNode line) {

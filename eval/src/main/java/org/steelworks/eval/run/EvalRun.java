@@ -10,6 +10,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -28,11 +29,17 @@ import org.steelworks.eval.result.ResultsJson;
 import org.steelworks.eval.result.ResultsWriter;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.source.ClozeFiles;
 import org.steelworks.eval.source.ExamFolder;
+import org.steelworks.eval.source.InvalidTaskData;
+import org.steelworks.eval.source.OwnExamples;
 import org.steelworks.eval.source.PromptsFile;
+import org.steelworks.eval.source.TextDocuments;
 import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.ClozeBenchmark;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.LetterTask;
+import org.steelworks.eval.task.reward.ExampleReward;
 
 /**
  * An evaluation. All data are read and checked before the first sample; every sample is journalled, so an evaluation that
@@ -44,6 +51,7 @@ public final class EvalRun {
     private final BooleanSupplier cancelled;
     private final Clock clock;
     private final PassedOver skipped = new PassedOver();
+    private final Map<Path, EvalTask> clozeFiles = new HashMap<>();
 
     private EvalRun(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock) {
         this.spec = spec;
@@ -98,7 +106,9 @@ public final class EvalRun {
 
     private static EvalRun of(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock)
             throws IOException {
-        if (!Files.isDirectory(spec.data())) {
+        boolean isOwnFile =
+                Files.isRegularFile(spec.data()) && spec.tasks().stream().allMatch(EvalTask::readsOwnFiles);
+        if (!Files.isDirectory(spec.data()) && !isOwnFile) {
             throw new NoSuchFileException(
                     spec.data() + ": there is no such folder; specify the folder of the evaluation's data with --data");
         }
@@ -128,16 +138,14 @@ public final class EvalRun {
 
     private <T> T opened(ModelDevice device, Work<T> work) throws IOException {
         PromptMappers mappers = PromptMappers.of(spec.promptMappers());
-        Map<EvalTask, ExamFolder> exams = exams();
+        List<Opener> openers = new ArrayList<>();
+        for (EvalTask task : spec.tasks()) {
+            openers.add(read(task, mappers));
+        }
         List<TaskRun> runs = new ArrayList<>();
         try (LanguageModel model = LanguageModel.load(spec.model(), spec.tokenizer(), device)) {
-            for (EvalTask task : spec.tasks()) {
-                switch (task) {
-                    case CMMLU, CEVAL, MMLU -> runs.addAll(subjects(exams.get(task), model, mappers));
-                    case GSM8K -> runs.add(Gsm8kRun.open(spec.data(task), model, spec, mappers, skipped));
-                    case HUMANEVAL -> runs.add(HumanEvalRun.open(spec.data(task), model, spec, mappers, skipped));
-                    case PERPLEXITY -> runs.add(PerplexityRun.open(spec.data(task), model, spec));
-                }
+            for (Opener opener : openers) {
+                runs.addAll(opener.open(model));
             }
             return work.with(model, runs);
         } finally {
@@ -145,17 +153,54 @@ public final class EvalRun {
         }
     }
 
-    /** All questions of all exams: what is wrong with them shows before the model is loaded. */
-    private Map<EvalTask, ExamFolder> exams() throws IOException {
-        Map<EvalTask, ExamFolder> exams = new LinkedHashMap<>();
-        for (EvalTask task : spec.tasks()) {
-            Optional<ChoiceExam> exam = ChoiceExam.of(task);
-            if (exam.isPresent()) {
-                ExamFolder.Wanted wanted = spec.asking().wanted(exam.get(), spec.fewShot());
-                exams.put(task, ExamFolder.read(spec.data(task), exam.get(), wanted, skipped));
+    /** Makes the runs of a task once the model is loaded. */
+    private interface Opener {
+        List<TaskRun> open(LanguageModel model) throws IOException;
+    }
+
+    /** Reads what needs no model, so that errors in the data show before it is loaded. */
+    private Opener read(EvalTask task, PromptMappers mappers) throws IOException {
+        Path data = spec.data(task);
+        return switch (task) {
+            case CMMLU, CEVAL, MMLU -> {
+                ChoiceExam exam = ChoiceExam.of(task).orElseThrow();
+                ExamFolder folder = ExamFolder.read(data, exam, spec.asking().wanted(exam, spec.fewShot()), skipped);
+                yield model -> subjects(folder, model, mappers);
             }
+            case GSM8K -> model -> List.of(Gsm8kRun.open(data, model, spec, mappers, skipped));
+            case HUMANEVAL -> model -> List.of(HumanEvalRun.open(data, model, spec, mappers, skipped));
+            case PERPLEXITY -> model -> List.of(PerplexityRun.open(data, model, spec));
+            case HELLASWAG, ARC_EASY, ARC_CHALLENGE, PIQA, WINOGRANDE, OPENBOOKQA -> {
+                ClozeBenchmark benchmark = ClozeBenchmark.of(task).orElseThrow();
+                ClozeFiles files =
+                        ClozeFiles.read(benchmark, data, spec.asking().split(), spec.fewShot(), skipped);
+                EvalTask other = clozeFiles.put(files.file(), task);
+                if (other != null) {
+                    throw new InvalidTaskData(files.file() + ": would be read for both " + other.key() + " and "
+                            + task.key() + "; put each data set into a folder named after its task");
+                }
+                yield model -> List.of(new ClozeRun(benchmark, files, model, spec, mappers));
+            }
+            case BITS_PER_BYTE -> {
+                TextDocuments documents = TextDocuments.read(ownFiles(task), spec.limit(), skipped);
+                yield model -> List.of(new BitsPerByteRun(documents, model));
+            }
+            case EXAMPLES -> {
+                ExampleReward reward = spec.asking().reward();
+                OwnExamples examples = OwnExamples.read(ownFiles(task), reward, spec.limit(), skipped);
+                yield model -> List.of(new ExamplesRun(examples, model, reward, mappers));
+            }
+        };
+    }
+
+    /** A task that takes any files would otherwise read those of the other tasks. */
+    private Path ownFiles(EvalTask task) throws NoSuchFileException {
+        Path data = spec.data(task);
+        if (data.equals(spec.data()) && !spec.tasks().stream().allMatch(EvalTask::readsOwnFiles)) {
+            throw new NoSuchFileException(data.resolve(task.key()) + ": there is no such folder; put the files of "
+                    + task.key() + " there, or evaluate that task separately");
         }
-        return exams;
+        return data;
     }
 
     private List<TaskRun> subjects(ExamFolder exam, LanguageModel model, PromptMappers mappers) throws IOException {
@@ -239,6 +284,7 @@ public final class EvalRun {
         List<String> notes = notes(model, parts.values());
         notes.addAll(skipped.told());
         shortened.note().ifPresent(notes::add);
+        samples.forEach((run, lines) -> run.note(lines).ifPresent(notes::add));
         for (Map.Entry<String, ObjectNode> answers : Submission.of(samples).entrySet()) {
             notes.add("the correct answers of " + answers.getKey() + " are not public, so it has no score here; submit "
                     + writer.handIn(answers.getKey(), answers.getValue()));

@@ -7,6 +7,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.reward.ExactMatch;
 
 /**
  * What to evaluate, and how.
@@ -48,13 +49,15 @@ public record EvalSpec(
                     "limit " + limit + " must be at least 1, few-shot " + fewShot + " must not be negative");
         }
         for (EvalTask task : tasks) {
-            if (asking.style() == Style.LM_EVAL
-                    && task != EvalTask.PERPLEXITY
-                    && ChoiceExam.of(task).isEmpty()) {
+            if (asking.style() == Style.LM_EVAL && (task == EvalTask.GSM8K || task == EvalTask.HUMANEVAL)) {
                 throw new IllegalArgumentException("the lm-eval style is not available for " + task.key()
                         + ": evaluate it separately, in the style " + Style.ORIGINAL.key());
             }
             ChoiceExam.of(task).ifPresent(asking::byLetters);
+        }
+        if (!(asking.reward() instanceof ExactMatch) && !tasks.contains(EvalTask.EXAMPLES)) {
+            throw new IllegalArgumentException(
+                    "a reward scores only the task examples: add that task, or leave out the reward");
         }
     }
 

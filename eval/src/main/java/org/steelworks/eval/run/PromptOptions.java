@@ -5,6 +5,8 @@ import org.steelworks.eval.source.ExamFolder;
 import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.LetterTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.reward.ExactMatch;
+import org.steelworks.eval.task.reward.ExampleReward;
 
 /**
  * How exams are asked.
@@ -15,9 +17,16 @@ import org.steelworks.eval.task.Style;
  * @param partial whether subjects may be missing
  * @param style whose questions; those of lm-eval are always asked by letters
  * @param split part of the exams' data to ask; empty for that which is usually asked
+ * @param reward scores the answers to the user's own examples; whoever made it closes it
  */
 public record PromptOptions(
-        boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
+        boolean chat,
+        boolean letters,
+        boolean reasoned,
+        boolean partial,
+        Style style,
+        String split,
+        ExampleReward reward) {
     /** CMMLU by letters, no reasoning, all subjects. */
     public static final PromptOptions USUAL = new PromptOptions(false, false, false);
 
@@ -31,6 +40,11 @@ public record PromptOptions(
                     "the lm-eval style scores letter probabilities and supports neither chat nor"
                             + " reasoning: use the style " + Style.ORIGINAL.key());
         }
+    }
+
+    /** With exact match for the user's own examples. */
+    public PromptOptions(boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
+        this(chat, letters, reasoned, partial, style, split, new ExactMatch());
     }
 
     /** The usual questions of Steel-LLM's evaluation. */

@@ -22,6 +22,7 @@ import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.InvalidTaskData;
 import org.steelworks.eval.task.ChoiceExam;
+import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
@@ -67,7 +68,10 @@ public final class RescoreRun {
             String name = task.getKey();
             Optional<ExamPart> part = part(name, task.getValue().path("split").asText());
             if (part.isEmpty() && !name.equals(Gsm8kRun.NAME) && !name.equals(HumanEvalRun.NAME)) {
-                notes.add(name + " is skipped: it has no generated answers to rescore");
+                notes.add(name + " is skipped: "
+                        + (name.equals(EvalTask.EXAMPLES.key())
+                                ? "its reward needs the rows of the data, so evaluate it again"
+                                : "it has no generated answers to rescore"));
                 continue;
             }
             List<ObjectNode> lines = lines(name);

@@ -3,7 +3,9 @@ package org.steelworks.eval.run;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** Parts that the lines of all samples files have, as lm-eval writes them. */
@@ -29,6 +31,11 @@ final class SampleLine {
             doc.put(ChoiceItem.LETTERS.get(i), item.options().get(i));
         }
         return doc.put("Answer", item.letter());
+    }
+
+    static SampleMean mean(List<ObjectNode> lines, String metric) {
+        return SampleMean.of(
+                lines.stream().map(line -> line.path(metric).doubleValue()).toList());
     }
 
     /** Tokens of a prompt. */

@@ -29,6 +29,11 @@ interface TaskRun extends AutoCloseable {
     /** The score, given the lines of all samples in order. */
     TaskScore score(List<ObjectNode> samples);
 
+    /** What a user should know about the samples, in one sentence. */
+    default Optional<String> note(List<ObjectNode> samples) {
+        return Optional.empty();
+    }
+
     /** What result files say of the task's settings. */
     ObjectNode settings();
 

@@ -22,7 +22,7 @@ import org.steelworks.text.chat.ChatMessage;
 final class WrittenAnswer {
     private static final String ACCURACY = "acc";
     private static final String NO_ANSWER = "no_answer";
-    private static final String CUT_OFF = "cut_off";
+    static final String CUT_OFF = "cut_off";
 
     private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
     /** Share of the model's longest sequence that a question leaves free, at least. */
@@ -121,12 +121,12 @@ final class WrittenAnswer {
     private static Map<String, Double> metrics(List<ObjectNode> samples) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         if (samples.get(0).has(ACCURACY)) {
-            SampleMean accuracy = mean(samples, ACCURACY);
+            SampleMean accuracy = SampleLine.mean(samples, ACCURACY);
             metrics.put(ACCURACY, accuracy.mean());
             metrics.put(ACCURACY + "_stderr", accuracy.standardError());
         }
-        metrics.put(NO_ANSWER, mean(samples, NO_ANSWER).mean());
-        metrics.put(CUT_OFF, mean(samples, CUT_OFF).mean());
+        metrics.put(NO_ANSWER, SampleLine.mean(samples, NO_ANSWER).mean());
+        metrics.put(CUT_OFF, SampleLine.mean(samples, CUT_OFF).mean());
         return metrics;
     }
 
@@ -154,11 +154,5 @@ final class WrittenAnswer {
                 .put("split", split)
                 .put("num_fewshot", fewShot)
                 .set("first_prompt_ids", first.promptIds());
-    }
-
-    private static SampleMean mean(List<ObjectNode> samples, String metric) {
-        return SampleMean.of(samples.stream()
-                .map(sample -> sample.path(metric).doubleValue())
-                .toList());
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Result of an evaluation.
@@ -29,6 +30,9 @@ public record ScoreReport(
         long resumed,
         List<String> notes,
         double seconds) {
+    /** The metric of {@code bpb}. */
+    public static final String BITS_PER_BYTE = "bits_per_byte";
+
     private static final String ACCURACY = "acc";
     private static final String LOSS = "loss";
 
@@ -43,7 +47,7 @@ public record ScoreReport(
      * The number that stands for a task.
      *
      * @param task its name in the results
-     * @param metric accuracy of exams, loss of {@code ppl}
+     * @param metric the task's loss, bits per byte or normalized accuracy if it has one, otherwise its accuracy
      * @param questions that were asked
      */
     public record Headline(String task, String metric, double value, long questions) {}
@@ -60,7 +64,10 @@ public record ScoreReport(
         Set<String> members =
                 groups.stream().flatMap(group -> group.members().stream()).collect(Collectors.toSet());
         for (TaskScore task : tasks) {
-            String metric = task.metrics().containsKey(LOSS) ? LOSS : ACCURACY;
+            String metric = Stream.of(LOSS, BITS_PER_BYTE, "acc_norm")
+                    .filter(task.metrics()::containsKey)
+                    .findFirst()
+                    .orElse(ACCURACY);
             Double score = task.metrics().get(metric);
             if (task.alias().equals(task.name()) && !members.contains(task.name()) && score != null) {
                 headlines.add(new Headline(task.name(), metric, score, task.samples()));

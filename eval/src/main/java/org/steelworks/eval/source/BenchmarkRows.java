@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.data.read.input.RowFile;
@@ -57,12 +58,21 @@ final class BenchmarkRows {
 
     /** The file as its authors publish it, also with {@code .gz}, or else the split as on the hub; empty if there is none. */
     static List<Path> find(Path published, String config, String split, PassedOver notes) throws IOException {
-        for (Path file : List.of(published, published.resolveSibling(published.getFileName() + ".gz"))) {
-            if (Files.isRegularFile(file)) {
-                return List.of(file);
-            }
-        }
-        return ofSplit(published.resolveSibling(""), config, split, notes);
+        List<Path> files = plainOrPacked(published);
+        return files.isEmpty() ? ofSplit(published.resolveSibling(""), config, split, notes) : files;
+    }
+
+    /** The same without the hub's subfolders. */
+    static List<Path> findHere(Path published, String split, PassedOver notes) throws IOException {
+        List<Path> files = plainOrPacked(published);
+        return files.isEmpty() ? ofSplit(published.resolveSibling(""), split, notes) : files;
+    }
+
+    private static List<Path> plainOrPacked(Path file) {
+        return Stream.of(file, file.resolveSibling(file.getFileName() + ".gz"))
+                .filter(Files::isRegularFile)
+                .limit(1)
+                .toList();
     }
 
     /**

@@ -16,12 +16,33 @@ public enum EvalTask {
     /** Python functions to write, which are run, in a chat. */
     HUMANEVAL("humaneval"),
     /** Mean loss over packed validation shards. */
-    PERPLEXITY("ppl");
+    PERPLEXITY("ppl"),
+    /** The most plausible ending of a scene. */
+    HELLASWAG("hellaswag"),
+    /** School science questions. */
+    ARC_EASY("arc_easy"),
+    /** Harder school science questions. */
+    ARC_CHALLENGE("arc_challenge"),
+    /** Physical common sense. */
+    PIQA("piqa"),
+    /** Which of two words fills a gap. */
+    WINOGRANDE("winogrande"),
+    /** Elementary science facts, applied. */
+    OPENBOOKQA("openbookqa"),
+    /** Bits per byte of any text. */
+    BITS_PER_BYTE("bpb"),
+    /** The user's own questions with answers, in a chat. */
+    EXAMPLES("examples");
 
     private final String key;
 
     EvalTask(String key) {
         this.key = key;
+    }
+
+    /** Whether it reads any files of the user, and not those of a known data set. */
+    public boolean readsOwnFiles() {
+        return this == BITS_PER_BYTE || this == EXAMPLES;
     }
 
     /** The name on command lines and in results. */

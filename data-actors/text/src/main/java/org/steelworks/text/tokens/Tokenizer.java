@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.steelworks.text.bpe.ByteLevelBpe;
 
@@ -106,6 +107,16 @@ public final class Tokenizer implements AutoCloseable {
     /** The ids that transformers puts before a text: the BOS token where this tokenizer adds one. */
     public int[] promptStart() {
         return promptStart.clone();
+    }
+
+    /** The special token that its folder names {@code bos_token}, whether or not prompts start with it. */
+    public OptionalInt bos() throws IOException {
+        String text = TokenizerFolder.tokenText(folder.config().path("bos_token"));
+        if (text.isEmpty()) {
+            text = TokenizerFolder.tokenText(folder.specialTokensMap().path("bos_token"));
+        }
+        Integer id = special().byText().get(text);
+        return id == null ? OptionalInt.empty() : OptionalInt.of(id);
     }
 
     /** How many ids at the beginning are {@link #promptStart}: all of it, or 0. */

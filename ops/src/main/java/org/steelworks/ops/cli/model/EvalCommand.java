@@ -2,11 +2,13 @@ package org.steelworks.ops.cli.model;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
@@ -14,11 +16,13 @@ import org.steelworks.eval.run.RescoreRun;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ScoreText;
+import org.steelworks.ops.jobs.finetune.EvalRewards;
 import org.steelworks.ops.jobs.scores.RunScores;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +35,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel eval}: scores a model. */
 @Command(
         name = "eval",
-        description = "Evaluate a model on benchmarks, or measure its perplexity. An interrupted evaluation"
+        description = "Evaluate a model on benchmarks, or on your own examples or text. An interrupted evaluation"
                 + " resumes. Needs --model, --tasks, --data and --out.",
         mixinStandardHelpOptions = true,
         subcommands = EvalCompareCommand.class,
@@ -40,7 +44,10 @@ import picocli.CommandLine.Spec;
             "Each task reads DIR/TASK, or otherwise DIR, in the dataset's published layout. cmmlu:"
                     + " test/SUBJECT.csv and dev/SUBJECT.csv. ceval: val/SUBJECT_val.csv. mmlu:"
                     + " test/SUBJECT_test.csv. gsm8k: test.jsonl. humaneval: HumanEval.jsonl. ppl: a folder written"
-                    + " by steel pack. Results are written to D/MODEL/results_TIME.json and"
+                    + " by steel pack. hellaswag: hellaswag_val.jsonl. arc_easy: ARC-Easy-Test.jsonl. arc_challenge:"
+                    + " ARC-Challenge-Test.jsonl. piqa: valid.jsonl and valid-labels.lst. winogrande: dev.jsonl."
+                    + " openbookqa: test.jsonl. bpb: any documents. examples: any fine-tuning examples."
+                    + " Results are written to D/MODEL/results_TIME.json and"
                     + " samples_TASK_TIME.jsonl."
         })
 public final class EvalCommand implements Callable<Integer> {
@@ -63,10 +70,14 @@ public final class EvalCommand implements Callable<Integer> {
             names = "--tasks",
             split = ",",
             paramLabel = "TASK",
-            description = "Tasks: cmmlu, ceval, mmlu, gsm8k, humaneval, ppl (perplexity).")
+            description = "Tasks: cmmlu, ceval, mmlu, gsm8k, humaneval, ppl (perplexity), hellaswag, arc_easy,"
+                    + " arc_challenge, piqa, winogrande, openbookqa, bpb (bits per byte), examples (your own).")
     private List<String> tasks;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "Folder with the tasks' datasets.")
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "Folder with the tasks' datasets. For bpb and examples, it may be a file.")
     private Path data;
 
     @Option(names = "--out", paramLabel = "D", description = "Folder for the results.")
@@ -106,9 +117,17 @@ public final class EvalCommand implements Callable<Integer> {
     @Option(
             names = "--split",
             paramLabel = "NAME",
-            description = "Dataset split (default: val for ceval, otherwise test). The answers of ceval's test split"
+            description = "Dataset split (default: val for ceval, hellaswag, piqa and winogrande, otherwise test)."
+                    + " The answers of ceval's test split"
                     + " are not public, so a submission file is written for it.")
     private String split = "";
+
+    @Option(
+            names = "--reward",
+            paramLabel = "REWARD",
+            description = "How to score examples: exact (match), a built-in reward of GRPO such as gsm8k, or the path"
+                    + " of a reward program, such as ./reward.py (default: ${DEFAULT-VALUE}).")
+    private String reward = EvaluationSpec.EXACT;
 
     @Option(names = "--reasoned", description = "Use chain-of-thought prompts for ceval.")
     private boolean reasoned;
@@ -140,6 +159,26 @@ public final class EvalCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         requireOptions();
+        try (ExampleReward scorer = reward()) {
+            evaluateAll(scorer);
+        }
+        return 0;
+    }
+
+    private ExampleReward reward() {
+        Path program = Path.of(reward).toAbsolutePath().normalize();
+        if (EvaluationSpec.REWARDS.contains(reward) || !(reward.contains("/") || Files.exists(program))) {
+            return EvalRewards.named(reward);
+        }
+        if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--reward " + reward + " is not an executable file: check the path, and run chmod +x on it");
+        }
+        return EvalRewards.program(List.of(program.toString()));
+    }
+
+    private void evaluateAll(ExampleReward scorer) throws IOException {
         List<EvalTask> chosen = tasks.stream().map(EvalTask::of).toList();
         EvalSpec wanted = new EvalSpec(
                 model,
@@ -151,7 +190,7 @@ public final class EvalCommand implements Callable<Integer> {
                 fewShot,
                 List.of("none").equals(promptMappers) ? List.of() : promptMappers,
                 device.chosen(),
-                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split));
+                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split, scorer));
         switch (checkpoints) {
             case NEWEST -> evaluate(wanted, "");
             case "all" ->
@@ -164,7 +203,6 @@ public final class EvalCommand implements Callable<Integer> {
                 throw new CommandFailure(
                         CommandFailure.USAGE, "--checkpoints is '" + checkpoints + "': give newest or all");
         }
-        return 0;
     }
 
     /** @param heading of the scores; empty for none */

@@ -32,6 +32,7 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.EvalRewards;
 import org.steelworks.ops.jobs.scores.RunScores;
 
 /**
@@ -159,7 +160,8 @@ public final class EvalMain {
                         wanted.reasoned(),
                         wanted.partial(),
                         Style.of(wanted.style()),
-                        wanted.split().equals(EvaluationSpec.USUAL) ? "" : wanted.split()));
+                        wanted.split().equals(EvaluationSpec.USUAL) ? "" : wanted.split(),
+                        EvalRewards.named(wanted.reward())));
     }
 
     /** A line for this process. */

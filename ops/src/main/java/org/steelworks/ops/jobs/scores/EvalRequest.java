@@ -11,7 +11,7 @@ final class EvalRequest {
 
     static String of(EvalSpec spec, EvalTask task) {
         StringBuilder text = new StringBuilder("--tasks ").append(task.key());
-        if (task == EvalTask.PERPLEXITY) {
+        if (task == EvalTask.PERPLEXITY || task.readsOwnFiles()) {
             // any text may be measured, while an exam's questions are the same everywhere
             text.append(" --data ").append(spec.data(task).toAbsolutePath().normalize());
         }
@@ -27,6 +27,7 @@ final class EvalRequest {
         flag(text, " --reasoned", asking.reasoned());
         flag(text, " --style " + asking.style().key(), asking.style() != Style.ORIGINAL);
         flag(text, " --split " + asking.split(), !asking.split().isEmpty());
+        flag(text, " --reward " + asking.reward().name(), task == EvalTask.EXAMPLES);
         if (spec.promptMappers() != null) {
             String names = spec.promptMappers().isEmpty() ? "none" : String.join(",", spec.promptMappers());
             text.append(" --prompt-mappers ").append(names);

@@ -114,4 +114,22 @@ class EvalCommandTest {
         System.arraycopy(more, 0, all, arguments.length, more.length);
         return CliRun.of(all);
     }
+
+    @Test
+    void aRewardProgramScoresOwnExamples() throws IOException {
+        Files.createDirectories(exam.resolve("examples"));
+        Files.writeString(exam.resolve("examples/rows.csv"), "question,kind\nOne?,good\nTwo?,bad\n");
+        Path program = Files.writeString(
+                folder.resolve("reward.sh"),
+                "#!/bin/sh\nwhile read -r line; do case $line in *'\"good\"'*) echo 3;; *) echo -1;; esac; done\n");
+
+        assertThat(eval("examples", "--reward", program.toString()).err()).contains("is not an executable file");
+        assertThat(program.toFile().setExecutable(true)).isTrue();
+        assertThat(eval("examples", "--reward", program.toString()).out()).contains("acc 0.5000", "reward 1.0000");
+        Files.writeString(program, "#!/bin/sh\necho many\n");
+        assertThat(eval("examples", "--reward", program.toString()).err())
+                .contains("which is not a number")
+                .doesNotContain("RewardFailed");
+        assertThat(eval("examples", "--reward", "exakt").err()).contains("there is no reward 'exakt'");
+    }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +31,10 @@ import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.Style;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.EvalRewards;
 import org.steelworks.ops.jobs.scores.Score;
 import org.steelworks.ops.jobs.scores.ScoresFile;
 
@@ -70,8 +73,11 @@ class EvalJobActorTest {
     }
 
     private ActorRef<RunCommand> launch(String model, String more, boolean resume, long fence) {
-        String recipe =
-                "kind: eval\neval: {model: " + model + ", tasks: [cmmlu], data: exam, partial: true" + more + "}\n";
+        return launch("model: " + model + ", tasks: [cmmlu], data: exam, partial: true" + more, fence, resume);
+    }
+
+    private ActorRef<RunCommand> launch(String keys, long fence, boolean resume) {
+        String recipe = "kind: eval\neval: {" + keys + "}\n";
         RunRequest request = new RunRequest(
                 new JobId("eval-1"),
                 RunRecipes.reader().read(recipe, "eval.yaml", temp, Overrides.none()),
@@ -185,5 +191,31 @@ class EvalJobActorTest {
             update = scheduler.receiveMessage(WAIT);
         }
         assertThat(((RunUpdate.Failed) update).reason()).contains("elsewhere: there is no such folder");
+    }
+
+    @Test
+    void shouldScoreOptionsTextAndOwnExamplesLikeOneProcess() throws IOException {
+        Map<String, String> files = Map.of(
+                "piqa/valid.csv", "goal,sol1,sol2,label\nDry a cup,Soak it,Wipe it,1\nBoil,Heat it,Cool it,0\n",
+                "bpb/text.txt", "A line of text. ".repeat(40),
+                "examples/sums.csv", "question,answer\n2+2?,4\n");
+        for (Map.Entry<String, String> file : files.entrySet()) {
+            Path path = temp.resolve("own").resolve(file.getKey());
+            Files.createDirectories(path.getParent());
+            Files.writeString(path, file.getValue());
+        }
+        List<EvalTask> tasks = List.of(EvalTask.PIQA, EvalTask.BITS_PER_BYTE, EvalTask.EXAMPLES);
+        EvalRun.run(
+                EvalSpec.of(temp.resolve("model"), tasks, temp.resolve("own"), temp.resolve("alone"))
+                        .withAsking(new PromptOptions(
+                                false, false, false, false, Style.ORIGINAL, "", EvalRewards.named("gsm8k"))),
+                (task, done, total) -> {});
+        kit.spawn(EvalHost.create(2, temp.resolve("node-1")), DispatcherSelector.blocking());
+
+        launch("model: model, tasks: [piqa, bpb, examples], data: own, reward: gsm8k", 1, false);
+
+        assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(2 + 3 + 1);
+        assertThat(samples(temp.resolve("job/results"))).hasSize(3).isEqualTo(samples(temp.resolve("alone")));
+        assertThat(EvalScores.read(temp.resolve("job")).get("piqa")).containsOnlyKeys("acc", "acc_norm");
     }
 }

@@ -1,0 +1,132 @@
+package org.steelworks.eval.run;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.eval.inference.ChatPrompt;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.score.SampleMean;
+import org.steelworks.eval.score.TaskScore;
+import org.steelworks.eval.source.InvalidTaskData;
+import org.steelworks.eval.source.OwnExamples;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.reward.ExactMatch;
+import org.steelworks.eval.task.reward.ExampleReward;
+import org.steelworks.text.chat.ChatMessage;
+
+/** The user's own examples: the model writes the last answer of each, and a reward scores it. */
+final class ExamplesRun implements TaskRun {
+    private static final String ACCURACY = "acc";
+    private static final String REWARD = "reward";
+
+    /** The most tokens of an answer that a reward reads. */
+    private static final int TOKENS = 2048;
+
+    /** An exact match cannot be much longer than its reference: twice its tokens, and these. */
+    private static final int SPARE_TOKENS = 32;
+
+    private final OwnExamples data;
+    private final LanguageModel model;
+    private final ExampleReward reward;
+    private final List<WrittenAnswer.Question> prompts = new ArrayList<>();
+
+    /** @throws IOException also if the model cannot read a prompt */
+    ExamplesRun(OwnExamples data, LanguageModel model, ExampleReward reward, PromptMappers mappers) throws IOException {
+        this.data = data;
+        this.model = model;
+        this.reward = reward;
+        ChatPrompt chat = model.chat();
+        for (OwnExamples.Question question : data.questions()) {
+            List<ChatMessage> messages = question.messages().stream()
+                    .map(message -> new ChatMessage(message.role(), mappers.map(message.content()), message.calls()))
+                    .toList();
+            int[] ids;
+            try {
+                ids = chat.ids(messages);
+            } catch (IllegalArgumentException e) {
+                throw new InvalidTaskData(question.where() + ": " + e.getMessage() + "; fix or remove the row", e);
+            }
+            if (ids.length >= model.spec().maxPositions()) {
+                throw new InvalidTaskData(question.where() + ": its prompt has " + ids.length
+                        + " tokens, which leaves no room for an answer in the "
+                        + model.spec().maxPositions()
+                        + " that the model " + model.name() + " accepts; shorten or remove the row");
+            }
+            prompts.add(
+                    new WrittenAnswer.Question(messages.get(messages.size() - 1).text(), 0, ids));
+        }
+    }
+
+    @Override
+    public String name() {
+        return EvalTask.EXAMPLES.key();
+    }
+
+    @Override
+    public long samples() {
+        return prompts.size();
+    }
+
+    /** It covers the row and the reward, because a journalled sample has its verdict. */
+    @Override
+    public String promptHash(long sample) {
+        OwnExamples.Question question = data.questions().get((int) sample);
+        return Sha256.of(reward.name()
+                + question.row()
+                + Arrays.toString(prompts.get((int) sample).ids()));
+    }
+
+    @Override
+    public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
+        OwnExamples.Question question = data.questions().get((int) sample);
+        JsonNode key = question.row().path("answer");
+        String target = key.isContainerNode() ? key.toString() : key.asText("");
+        ObjectNode doc = JsonNodeFactory.instance.objectNode();
+        doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
+        ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
+        int tokens = isExact() ? 2 * model.tokenizer().encodeLiterally(target).length + SPARE_TOKENS : TOKENS;
+        new WrittenAnswer(model, tokens).write(prompts.get((int) sample), line, cancelled);
+        String answer = WrittenAnswer.response(line);
+        double value = reward.of(question.row(), answer);
+        WrittenAnswer.verdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
+        return line.put(REWARD, value);
+    }
+
+    private boolean isExact() {
+        return reward instanceof ExactMatch;
+    }
+
+    @Override
+    public TaskScore score(List<ObjectNode> lines) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        Map<String, Boolean> better = new LinkedHashMap<>();
+        for (String metric : isExact() ? List.of(ACCURACY) : List.of(ACCURACY, REWARD)) {
+            SampleMean mean = SampleLine.mean(lines, metric);
+            metrics.put(metric, mean.mean());
+            metrics.put(metric + "_stderr", mean.standardError());
+            better.put(metric, true);
+        }
+        metrics.put(
+                WrittenAnswer.CUT_OFF,
+                SampleLine.mean(lines, WrittenAnswer.CUT_OFF).mean());
+        better.put(WrittenAnswer.CUT_OFF, false);
+        return new TaskScore(name(), name(), metrics, better, lines.size(), data.available(), 0);
+    }
+
+    @Override
+    public ObjectNode settings() {
+        ObjectNode settings = JsonNodeFactory.instance.objectNode();
+        settings.put("task", name()).put("output_type", "generate_until").put("num_fewshot", 0);
+        return settings.put(REWARD, reward.name())
+                .set("first_prompt_ids", prompts.get(0).promptIds());
+    }
+}

@@ -1,0 +1,152 @@
+package org.steelworks.eval.source;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.record.Split;
+import org.steelworks.eval.task.ClozeBenchmark;
+import org.steelworks.eval.task.ClozeQuestion;
+
+/**
+ * The questions of a {@link ClozeBenchmark}, from the files that its authors publish or from those of the hub.
+ *
+ * @param file the first that the questions came from
+ * @param pool the train split; empty without few-shot examples
+ */
+public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions, List<ClozeQuestion> pool) {
+    /**
+     * Reads and checks all rows.
+     *
+     * @param split empty for the usual one
+     */
+    public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, PassedOver notes)
+            throws IOException {
+        String part = split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
+        if (!List.of("val", "test").contains(part)) {
+            throw new InvalidTaskData(benchmark.key() + " cannot score the split '" + split + "'; use val or test");
+        }
+        List<Path> files = files(benchmark, folder, part, notes);
+        List<ClozeQuestion> pool = List.of();
+        if (fewShot > 0) {
+            List<Path> train = files(benchmark, folder, ClozeBenchmark.TRAIN, notes);
+            pool = questions(benchmark, train, notes);
+            long distinct = pool.stream().distinct().count();
+            if (distinct <= fewShot) {
+                throw new InvalidTaskData(train.get(0) + ": has " + distinct + " distinct examples, too few to draw "
+                        + fewShot + "; use --few-shot " + (distinct - 1) + " or less");
+            }
+        }
+        return new ClozeFiles(files.get(0), part, questions(benchmark, files, notes), pool);
+    }
+
+    private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, PassedOver notes)
+            throws IOException {
+        String published = published(benchmark, split);
+        for (Path place : places(benchmark, folder)) {
+            List<Path> files = BenchmarkRows.findHere(place.resolve(published), split, notes);
+            if (files.isEmpty() && split.equals("val")) {
+                files = BenchmarkRows.ofSplit(place, "dev", notes);
+            }
+            if (!files.isEmpty() && !isOtherArc(benchmark, files.get(0))) {
+                return files;
+            }
+        }
+        throw new NoSuchFileException(folder + ": has neither " + published + " nor the hub's "
+                + (split.equals("val") ? "validation" : split) + "-*.parquet for " + benchmark.key()
+                + (split.equals(ClozeBenchmark.TRAIN) ? ", which --few-shot needs" : "")
+                + "; put the data set into a folder named " + benchmark.key() + " in --data");
+    }
+
+    private static boolean isOtherArc(ClozeBenchmark benchmark, Path file) {
+        List<String> words = Split.words(file.getFileName().toString());
+        return (benchmark == ClozeBenchmark.ARC_EASY && words.contains("challenge"))
+                || (benchmark == ClozeBenchmark.ARC_CHALLENGE && words.contains("easy"));
+    }
+
+    private static String published(ClozeBenchmark benchmark, String split) {
+        String dev = split.equals("val") ? "dev" : split;
+        String capital = dev.substring(0, 1).toUpperCase(Locale.ROOT) + dev.substring(1);
+        return switch (benchmark) {
+                    case HELLASWAG -> "hellaswag_" + split;
+                    case ARC_EASY -> "ARC-Easy-" + capital;
+                    case ARC_CHALLENGE -> "ARC-Challenge-" + capital;
+                    case PIQA -> split.equals("val") ? "valid" : split;
+                    case WINOGRANDE -> split.equals(ClozeBenchmark.TRAIN) ? "train_xl" : dev;
+                    case OPENBOOKQA -> dev;
+                }
+                + ".jsonl";
+    }
+
+    /** The folders that unpacking an archive or cloning a repository makes, the most specific first. */
+    private static List<Path> places(ClozeBenchmark benchmark, Path folder) {
+        List<String> outer =
+                switch (benchmark) {
+                    case HELLASWAG -> List.of("");
+                    case ARC_EASY, ARC_CHALLENGE ->
+                        List.of("arc", "ai2_arc", "ARC-V1-Feb2018-2", "arc/ARC-V1-Feb2018-2", "ARC-V1-Feb2018", "");
+                    case PIQA -> List.of("physicaliqa-train-dev", "");
+                    case WINOGRANDE -> List.of("winogrande_1.1", "");
+                    case OPENBOOKQA -> List.of("OpenBookQA-V1-Sep2018", "");
+                };
+        List<String> inner =
+                switch (benchmark) {
+                    case HELLASWAG -> List.of("data", "default", "");
+                    case ARC_EASY -> List.of("ARC-Easy", "");
+                    case ARC_CHALLENGE -> List.of("ARC-Challenge", "");
+                    case PIQA -> List.of("data", "plain_text", "");
+                    case WINOGRANDE -> List.of("winogrande_xl", "");
+                    case OPENBOOKQA -> List.of("main", "Data/Main", "Main", "");
+                };
+        return outer.stream()
+                .flatMap(first -> inner.stream().map(folder.resolve(first)::resolve))
+                .filter(Files::isDirectory)
+                .toList();
+    }
+
+    private static List<ClozeQuestion> questions(ClozeBenchmark benchmark, List<Path> files, PassedOver notes)
+            throws IOException {
+        List<BenchmarkRows.Row> rows = BenchmarkRows.read(files, BenchmarkRows.layout(ClozeRow.COLUMNS), notes);
+        if (rows.isEmpty()) {
+            throw new InvalidTaskData(files.get(0) + ": has no question; download it again");
+        }
+        List<String> labels =
+                benchmark == ClozeBenchmark.PIQA && rows.get(0).text("label").isEmpty()
+                        ? labels(files.get(0), rows.size())
+                        : List.of();
+        List<ClozeQuestion> questions = new ArrayList<>();
+        for (int i = 0; i < rows.size(); i++) {
+            questions.add(new ClozeRow(benchmark, rows.get(i)).question(labels.isEmpty() ? null : labels.get(i)));
+            if (questions.get(i).options().stream().anyMatch(String::isBlank)) {
+                notes.addPart(files.get(0), "question " + (i + 1) + " has an empty option, which is scored as it is");
+            }
+        }
+        return questions;
+    }
+
+    /** PIQA's {@code valid-labels.lst} has a line for each row of {@code valid.jsonl}. Empty if there is no such file. */
+    private static List<String> labels(Path questions, int count) throws IOException {
+        String name = questions.getFileName().toString();
+        Path file = questions.resolveSibling(name.substring(
+                        0, name.length() - BenchmarkRows.ending(questions).length()) + "-labels.lst");
+        if (!Files.isRegularFile(file)) {
+            return List.of();
+        }
+        // Labels are ASCII, so this also reads UTF-16 and byte order marks.
+        List<String> labels = Files.readString(file, StandardCharsets.ISO_8859_1)
+                .replaceAll("[^\\x01-\\x7f]", "")
+                .lines()
+                .filter(line -> !line.isBlank())
+                .toList();
+        if (labels.size() != count) {
+            throw new InvalidTaskData(file + ": has " + labels.size() + " labels, but " + name + " has " + count
+                    + " questions; download both again");
+        }
+        return labels;
+    }
+}

@@ -1,0 +1,145 @@
+package org.steelworks.eval.source;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.data.finetune.row.CellLiteral;
+import org.steelworks.eval.task.ClozeBenchmark;
+import org.steelworks.eval.task.ClozeQuestion;
+import org.steelworks.text.chat.PlainKeys;
+
+/** Makes a question of a row, in the published layout of its benchmark or in that of the hub. */
+record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
+    /** The columns by which a table's header is found. */
+    static final List<String> COLUMNS = List.of(
+            "activity_label",
+            "ctx_a",
+            "ctx_b",
+            "endings",
+            "label",
+            "question",
+            "question_stem",
+            "choices",
+            "answerkey",
+            "goal",
+            "sol1",
+            "sol2",
+            "sentence",
+            "option1",
+            "option2",
+            "answer");
+
+    /** @param label PIQA's label from its own file; null where the row has it */
+    ClozeQuestion question(String label) throws InvalidTaskData {
+        return switch (benchmark) {
+            case HELLASWAG -> {
+                List<String> endings = texts("endings", field("endings"));
+                yield ClozeBenchmark.scene(
+                        text("activity_label"),
+                        text("ctx_a"),
+                        row.text("ctx_b"),
+                        endings,
+                        index("label", row.text("label"), 0, endings.size()));
+            }
+            case PIQA ->
+                benchmark.question(
+                        text("goal"),
+                        List.of(text("sol1"), text("sol2")),
+                        index("label", label == null ? row.text("label") : label, 0, 2));
+            case WINOGRANDE -> {
+                if (!text("sentence").contains("_")) {
+                    throw invalid("its sentence has no _ for the gap");
+                }
+                yield ClozeBenchmark.gap(
+                        text("sentence"),
+                        List.of(text("option1"), text("option2")),
+                        index("answer", row.text("answer"), 1, 2));
+            }
+            case ARC_EASY, ARC_CHALLENGE, OPENBOOKQA -> labelled();
+        };
+    }
+
+    /** AI2 publishes a question with a stem and a list of options. The hub has a list of texts and a list of labels. */
+    private ClozeQuestion labelled() throws InvalidTaskData {
+        PlainKeys keys = PlainKeys.of(row.fields());
+        String name = keys.hasAny(List.of("question_stem")) ? "question_stem" : "question";
+        boolean published =
+                !keys.hasAny(List.of("choices")) && nested(field(name)).has("stem");
+        JsonNode stem = published ? nested(field(name)).path("stem") : field(name);
+        JsonNode choices = published ? nested(field(name)).path("choices") : nested(field("choices"));
+        List<String> options = texts("choices.text", column(choices, "text"));
+        List<String> labels = texts("choices.label", column(choices, "label"));
+        if (!stem.isValueNode() || stem.asText().isBlank() || options.size() != labels.size()) {
+            throw invalid("it needs a question, and a label for each option");
+        }
+        String key = text("answerkey").strip();
+        if (!labels.contains(key)) {
+            throw invalid("its answerKey is '" + key + "', not one of " + String.join(", ", labels));
+        }
+        return benchmark.question(stem.asText(), options, labels.indexOf(key));
+    }
+
+    private static JsonNode column(JsonNode choices, String name) {
+        return choices.isArray()
+                ? JsonNodeFactory.instance.arrayNode().addAll(choices.findValues(name))
+                : choices.path(name);
+    }
+
+    /** A cell of a CSV file or workbook holds lists and objects as text. */
+    private static JsonNode nested(JsonNode value) {
+        JsonNode parsed = value.isTextual() ? CellLiteral.parse(value.textValue()) : null;
+        return parsed == null ? value : parsed;
+    }
+
+    private List<String> texts(String name, JsonNode value) throws InvalidTaskData {
+        JsonNode list = nested(value);
+        List<String> texts = new ArrayList<>();
+        for (JsonNode element : list) {
+            if (element.isValueNode() && !element.isNull()) {
+                texts.add(element.asText());
+            }
+        }
+        if (!list.isArray() || texts.size() != list.size() || texts.size() < 2 || texts.size() > 26) {
+            throw invalid("its " + name + " is not a list of 2 to 26 texts");
+        }
+        return texts;
+    }
+
+    private int index(String name, String value, int first, int count) throws InvalidTaskData {
+        String number = value.strip().replaceFirst("(\\.0+)?([eE]\\+?0+)?$", "");
+        if (number.isEmpty() || number.equals("-1")) {
+            throw new InvalidTaskData(row.where() + ": has no " + name + ", so it cannot be scored; use a split whose"
+                    + " answers are public"
+                    + (benchmark == ClozeBenchmark.PIQA ? ", with its labels file, such as valid-labels.lst" : ""));
+        }
+        int index = number.matches("[0-9]{1,2}") ? Integer.parseInt(number) - first : -1;
+        if (index < 0 || index >= count) {
+            throw invalid(
+                    "its " + name + " is '" + value + "', not a number from " + first + " to " + (first + count - 1));
+        }
+        return index;
+    }
+
+    private String text(String name) throws InvalidTaskData {
+        JsonNode value = field(name);
+        // Published options may be odd, and lm-eval scores them as they are.
+        if (!value.isValueNode() || (value.asText().isBlank() && !name.startsWith("sol"))) {
+            throw invalid("its " + name + " is empty or not a text");
+        }
+        return value.asText();
+    }
+
+    private JsonNode field(String name) throws InvalidTaskData {
+        JsonNode value = PlainKeys.of(row.fields()).first(List.of(name));
+        if (value == null) {
+            throw invalid("it has no field " + name);
+        }
+        return value;
+    }
+
+    private InvalidTaskData invalid(String why) {
+        return new InvalidTaskData(row.where() + ": is not a question of " + benchmark.key() + ", because " + why
+                + "; fix the row, or download the data set again");
+    }
+}

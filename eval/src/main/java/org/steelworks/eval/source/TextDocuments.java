@@ -1,0 +1,79 @@
+package org.steelworks.eval.source;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.read.record.RawRecord;
+import org.steelworks.data.read.record.Reading;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFiles;
+
+/**
+ * The documents of a file or folder, in any format that preprocessing detects.
+ *
+ * @param texts the first documents, unchanged by any cleaning
+ * @param available all that the files have
+ */
+public record TextDocuments(List<String> texts, long available) {
+    private static final int LONGEST = 16 << 20;
+
+    /** @param limit the most documents to keep */
+    public static TextDocuments read(Path path, long limit, PassedOver notes) throws IOException {
+        List<String> texts = new ArrayList<>();
+        long available = 0;
+        for (Path file : FolderFiles.of(path, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), notes)) {
+            available += read(file, limit, texts, notes);
+        }
+        if (texts.isEmpty()) {
+            throw new InvalidTaskData(path + ": has no text to measure; give text files, or rows with a field text"
+                    + notes.told().stream().map(note -> ". " + note).collect(Collectors.joining()));
+        }
+        return new TextDocuments(texts, available);
+    }
+
+    private static long read(Path file, long limit, List<String> texts, PassedOver notes) throws IOException {
+        String name = file.getFileName().toString();
+        FormatScan.Found found;
+        try {
+            found = new FormatScan(name, file, TextField.TEXT, TextFiles.USUAL, LONGEST).found();
+        } catch (FormatScan.NotRead e) {
+            notes.add(file, e.getMessage());
+            return 0;
+        }
+        RawParser parser = found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
+        Reading reading = Reading.whole(LONGEST, ReadingRules.CORRECTED).in(found.encoding());
+        long count = 0;
+        try (RecordSource records = OpenRecords.open(
+                        file, name, found.container(), found.format().columns(TextField.TEXT), reading)
+                .records()) {
+            for (RawLine line = records.next(); line != null; line = records.next()) {
+                RawRecord record = parser.parse(line, field -> {});
+                if (record instanceof RawRecord.Malformed bad) {
+                    throw new InvalidTaskData(
+                            file + ", record " + line.number() + ": " + bad.reason() + "; fix or remove it");
+                }
+                if (record instanceof RawRecord.Text text && !text.text().isEmpty()) {
+                    count++;
+                    if (texts.size() < limit) {
+                        texts.add(text.text());
+                    }
+                } else {
+                    notes.addPart(file, "record " + line.number() + " has no text and is skipped");
+                }
+            }
+        }
+        return count;
+    }
+}

@@ -1,0 +1,114 @@
+package org.steelworks.eval.task;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.steelworks.data.order.PythonRandom;
+import org.steelworks.text.PythonText;
+
+/** The benchmarks that compare the log-likelihoods of whole options, with the prompts and splits of lm-eval 0.4.13. */
+public enum ClozeBenchmark {
+    HELLASWAG(EvalTask.HELLASWAG, "val"),
+    ARC_EASY(EvalTask.ARC_EASY, "test"),
+    ARC_CHALLENGE(EvalTask.ARC_CHALLENGE, "test"),
+    PIQA(EvalTask.PIQA, "val"),
+    WINOGRANDE(EvalTask.WINOGRANDE, "val"),
+    OPENBOOKQA(EvalTask.OPENBOOKQA, "test");
+
+    /** The split of the few-shot examples. */
+    public static final String TRAIN = "train";
+
+    private static final int FEW_SHOT_SEED = 1234;
+    private static final Pattern BRACKETS = Pattern.compile("\\[[^]\\n]*+]");
+
+    private final EvalTask task;
+    private final String split;
+
+    ClozeBenchmark(EvalTask task, String split) {
+        this.task = task;
+        this.split = split;
+    }
+
+    public static Optional<ClozeBenchmark> of(EvalTask task) {
+        return Arrays.stream(values()).filter(one -> one.task == task).findFirst();
+    }
+
+    public String key() {
+        return task.key();
+    }
+
+    /** The split that is scored by default. */
+    public String split() {
+        return split;
+    }
+
+    public List<String> metrics() {
+        return this == WINOGRANDE ? List.of("acc") : List.of("acc", "acc_norm");
+    }
+
+    /** A question of ARC, PIQA or OpenBookQA. */
+    public ClozeQuestion question(String stem, List<String> options, int gold) {
+        return new ClozeQuestion(this == OPENBOOKQA ? stem : "Question: " + stem + "\nAnswer:", options, null, gold);
+    }
+
+    /** A question of HellaSwag. */
+    public static ClozeQuestion scene(String activity, String first, String second, List<String> endings, int gold) {
+        return new ClozeQuestion(
+                withoutMarkup(activity + ": " + first + " " + capitalized(second)),
+                endings.stream().map(ClozeBenchmark::withoutMarkup).toList(),
+                null,
+                gold);
+    }
+
+    /** A question of WinoGrande, whose sentence has an underscore for the gap. */
+    public static ClozeQuestion gap(String sentence, List<String> options, int gold) {
+        int gap = sentence.indexOf('_');
+        return new ClozeQuestion(
+                sentence.substring(0, gap), options, PythonText.strip(sentence.substring(gap + 1)), gold);
+    }
+
+    private static String withoutMarkup(String text) {
+        return BRACKETS.matcher(PythonText.strip(text).replace(" [title]", ". "))
+                .replaceAll("")
+                .replace("  ", " ");
+    }
+
+    private static String capitalized(String text) {
+        return text.isEmpty()
+                ? text
+                : Character.toString(Character.toTitleCase(text.codePointAt(0)))
+                        + PythonText.lower(text.substring(text.offsetByCodePoints(0, 1)));
+    }
+
+    /**
+     * The few-shot examples of each question, as lm-eval draws them with its default seed.
+     *
+     * @param pool has more than {@code count} distinct examples, unless that is 0
+     */
+    public List<List<ClozeQuestion>> examples(List<ClozeQuestion> questions, List<ClozeQuestion> pool, int count) {
+        PythonRandom random = new PythonRandom(FEW_SHOT_SEED);
+        // Without a test split, lm-eval draws a spare example in case one is the question itself.
+        boolean spare = !split.equals("test");
+        List<List<ClozeQuestion>> all = new ArrayList<>();
+        for (ClozeQuestion question : questions) {
+            List<ClozeQuestion> drawn = count == 0
+                    ? List.of()
+                    : Arrays.stream(random.sample(pool.size(), spare ? count + 1 : count))
+                            .mapToObj(pool::get)
+                            .filter(example -> !spare || !example.equals(question))
+                            .limit(count)
+                            .toList();
+            if (drawn.size() < count) {
+                List<ClozeQuestion> others =
+                        pool.stream().filter(one -> !one.equals(question)).toList();
+                drawn = Arrays.stream(random.sample(others.size(), count))
+                        .mapToObj(others::get)
+                        .toList();
+            }
+            all.add(drawn);
+        }
+        return all;
+    }
+}

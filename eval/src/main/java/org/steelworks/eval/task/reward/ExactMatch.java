@@ -1,0 +1,44 @@
+package org.steelworks.eval.task.reward;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.text.PythonText;
+
+/** Compares texts, apart from white space around them. A reference that is a JSON object or list, and not a text, is compared as JSON. */
+public record ExactMatch() implements ExampleReward {
+    private static final ObjectReader JSON = JsonMapper.builder()
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build()
+            .reader();
+
+    @Override
+    public String name() {
+        return EvaluationSpec.EXACT;
+    }
+
+    @Override
+    public String problem(ObjectNode row) {
+        JsonNode key = row.path("answer");
+        return key.isContainerNode() || (!key.isNull() && !key.asText().isBlank())
+                ? ""
+                : "it has no answer to compare with; add a field answer, or remove the row";
+    }
+
+    @Override
+    public double of(ObjectNode row, String answer) {
+        JsonNode key = row.path("answer");
+        if (!key.isContainerNode()) {
+            return PythonText.strip(key.asText()).equals(PythonText.strip(answer)) ? 1 : 0;
+        }
+        try {
+            return key.equals(JSON.readTree(answer)) ? 1 : 0;
+        } catch (JsonProcessingException notJson) {
+            return 0;
+        }
+    }
+}
