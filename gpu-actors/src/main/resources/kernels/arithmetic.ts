@@ -71,11 +71,13 @@ def normed(self: __torch__.Kernels, h: Tensor, r: Tensor, gain: Tensor) -> Tenso
   return torch.mul_(torch.mul(h, r), gain)
 
 # Gradient of h through normed(h, r(h), gain), plus skip: gain dx r - h r^3 / D sum(dx h gain) + skip. Overwrites dx.
+# sum_gain is empty for a frozen gain.
 def norm_backward(self: __torch__.Kernels, dx: Tensor, h: Tensor, r: Tensor, gain: Tensor, sum_gain: Tensor, skip: Tensor, mode: Tensor) -> Tensor:
   D = torch.size(h, -1)
   t_ND = torch.view(torch.mul(dx, h), [-1, D])
   s = torch.view_as(torch.mv(t_ND, gain), r)
-  torch.addmv_(sum_gain, torch.t(t_ND), torch.view(r, [-1]), beta=int(mode), alpha=1)
+  if torch.numel(sum_gain) != 0:
+    torch.addmv_(sum_gain, torch.t(t_ND), torch.view(r, [-1]), beta=int(mode), alpha=1)
   k = torch.mul(torch.mul(torch.mul(torch.mul(r, r), r), s), -1. / D)
   torch.mul_(torch.mul_(dx, gain), r)
   return torch.add_(torch.addcmul_(dx, h, k), skip)

@@ -60,6 +60,7 @@ def store_scaled(self: __torch__.Kernels, sum: Tensor, x: Tensor, factor: float,
   return r
 
 # Given the gradient of the logits: sums = mode * sums + factor g^T x. Returns g w, the gradient of x without the factor.
+# The sums of a frozen vocabulary are empty.
 def chunk_backward(self: __torch__.Kernels, g_CV: Tensor, x_CD: Tensor, weights: List[Tensor], sums: List[Tensor], factor: float, mode: Tensor, narrow: Tensor) -> Tensor:
   x = (self).head_rows(x_CD, weights[0], narrow, )
   whole = (self).head_rows(g_CV, weights[0], narrow, )
@@ -72,10 +73,11 @@ def chunk_backward(self: __torch__.Kernels, g_CV: Tensor, x_CD: Tensor, weights:
       dx = torch.mm(g, weights[i])
     else:
       dx = torch.add(torch.to(dx, 6), torch.mm(g, weights[i]))
-    if ops.prim.dtype(x) == 6:
-      torch.addmm_(sums[i], torch.t(g), x, beta=int(mode), alpha=factor)
-    else:
-      (self).store_scaled(sums[i], torch.mm(torch.t(g), x), factor, mode, )
+    if torch.numel(sums[i]) != 0:
+      if ops.prim.dtype(x) == 6:
+        torch.addmm_(sums[i], torch.t(g), x, beta=int(mode), alpha=factor)
+      else:
+        (self).store_scaled(sums[i], torch.mm(torch.t(g), x), factor, mode, )
     first = end
   return dx
 

@@ -39,12 +39,16 @@ def normalized_heads_backward(self: __torch__.Kernels, dheads: Tensor, heads_BSH
 # [r, heads]: the reciprocal root mean squares of h, and query, key and value of all heads, [B, S, H + 2 K, E]. Query and key
 # are turned. With QK-norm both results are longer, as normalized_heads says.
 def attention_before(self: __torch__.Kernels, h_BSD: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, dims: List[int], eps: Tensor) -> List[Tensor]:
-  H = (self).query_heads(dims, )
-  K = (self).kv_heads(dims, )
   r_BS1 = (self).reciprocal_rms(h_BSD, eps, )
   x = torch.to((self).normed(h_BSD, r_BS1, gains[0], ), ops.prim.dtype(parts[0]))
   qkv = (self).linear(x, torch.view(parts[0], [-1, (self).width(dims, )]), (self).present(parts[1], ), dims, )
-  all_BSHE = torch.view(qkv, [torch.size(h_BSD, 0), torch.size(h_BSD, 1), H + 2 * K, (self).head_size(dims, )])
+  return (self).finished_heads(r_BS1, qkv, gains, cos, sin, dims, eps, )
+
+# The part of attention_before that follows the product.
+def finished_heads(self: __torch__.Kernels, r_BS1: Tensor, qkv: Tensor, gains: List[Tensor], cos: Tensor, sin: Tensor, dims: List[int], eps: Tensor) -> List[Tensor]:
+  H = (self).query_heads(dims, )
+  K = (self).kv_heads(dims, )
+  all_BSHE = torch.view(qkv, [torch.size(qkv, 0), torch.size(qkv, 1), H + 2 * K, (self).head_size(dims, )])
   if (self).normalizes_heads(dims, ):
     results = (self).normalized_heads(r_BS1, all_BSHE, gains, dims, eps, )
   else:
@@ -213,22 +217,26 @@ def attended_gradients(self: __torch__.Kernels, g_BSD: Tensor, dy_BSD: Tensor, h
   do_ND = torch.to((self).product_back(dh1_ND, torch.view(parts[2], [D, -1]), dims, ), ops.prim.dtype(attended))
   return [dh1, torch.transpose(torch.view(do_ND, torch.size(torch.transpose(attended, 1, 2))), 1, 2)]
 
-# Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
-def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> Tensor:
-  D = (self).width(dims, )
+# Given the gradients of query, key and value: that of the product which made them, [N, (H + 2 K) E]. Stores those of QK-norm's gains.
+def projection_gradient(self: __torch__.Kernels, d: List[Tensor], factors: Tensor, heads_BSHE: Tensor, gains: List[Tensor], cos: Tensor, sin: Tensor, sum_query: Tensor, sum_key: Tensor, mode: Tensor, dims: List[int]) -> Tensor:
   H = (self).query_heads(dims, )
   K = (self).kv_heads(dims, )
-  T = ops.prim.dtype(parts[0])
-  r = torch.contiguous(torch.slice(factors, 2, 0, 1))
   dheads = torch.empty_like(torch.slice(heads_BSHE, 2, 0, H + 2 * K), memory_format=0)
   torch.copy_(torch.slice(dheads, 2, 0, H), torch.transpose(d[0], 1, 2))
   torch.copy_(torch.slice(dheads, 2, H, H + K), (self).add_groups(torch.transpose(d[1], 1, 2), K, ))
   torch.copy_(torch.slice(dheads, 2, H + K, H + 2 * K), (self).add_groups(torch.transpose(d[2], 1, 2), K, ))
   turned = (self).turn(torch.slice(dheads, 2, 0, H + K), cos, sin, -1., )
   if (self).normalizes_heads(dims, ):
-    query = (self).normalized_heads_backward(dheads, heads_BSHE, factors, 0, H, gains[4], gain_sums[4], mode, )
-    key = (self).normalized_heads_backward(dheads, heads_BSHE, factors, H, H + K, gains[5], gain_sums[5], mode, )
-  d_NO = torch.view(dheads, [torch.size(h_BSD, 0) * torch.size(h_BSD, 1), -1])
+    query = (self).normalized_heads_backward(dheads, heads_BSHE, factors, 0, H, gains[4], sum_query, mode, )
+    key = (self).normalized_heads_backward(dheads, heads_BSHE, factors, H, H + K, gains[5], sum_key, mode, )
+  return torch.view(dheads, [torch.size(dheads, 0) * torch.size(dheads, 1), -1])
+
+# Given the gradients of h1 and of query, key and value: stores those of their parameters and returns that of h.
+def heads_backward(self: __torch__.Kernels, dh1: Tensor, d: List[Tensor], h_BSD: Tensor, factors: Tensor, heads_BSHE: Tensor, parts: List[Tensor], gains: List[Tensor], cos: Tensor, sin: Tensor, sums: List[Tensor], gain_sums: List[Tensor], mode: Tensor, dims: List[int]) -> Tensor:
+  D = (self).width(dims, )
+  T = ops.prim.dtype(parts[0])
+  r = torch.contiguous(torch.slice(factors, 2, 0, 1))
+  d_NO = (self).projection_gradient(d, factors, heads_BSHE, gains, cos, sin, gain_sums[4], gain_sums[5], mode, dims, )
   x_ND = torch.to(torch.view((self).normed(h_BSD, r, gains[0], ), [-1, D]), T)
   bias = (self).add_bias_gradient(sums[1], d_NO, mode, )
   weight = (self).add_product(torch.view(sums[0], [-1, D]), d_NO, x_ND, mode, dims, )
@@ -295,6 +303,18 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
       attended = torch.scaled_dot_product_attention(query, key, value, visible, 0., False)
   return attended
 
+# The same for a row of each sequence; see layer_cached.
+def attend_sequences(self: __torch__.Kernels, heads_BSHE: Tensor, pasts: Tensor, caches: List[Tensor], dims: List[int]) -> Tensor:
+  n = torch.len(caches) // 2
+  if torch.size(heads_BSHE, 0) == 1:
+    attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
+  else:
+    attended = torch.zeros_like(torch.transpose(torch.slice(heads_BSHE, 2, 0, (self).query_heads(dims, )), 1, 2))
+    for b in range(n):
+      row = (self).attend_cached(torch.slice(heads_BSHE, 0, b, b + 1), caches[b], caches[n + b], int(pasts[b]), dims, )
+      torch.copy_(torch.slice(attended, 0, b, b + 1), row)
+  return attended
+
 # A layer on new positions of several sequences. caches = keys of each, then values of each; rows of h beyond them are idle.
 # What one row's attention computes depends on that row alone, all else on the number of rows.
 def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, layout: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
@@ -303,13 +323,7 @@ def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: 
   plains = (self).plain_parts(plain, dims, )
   n = torch.len(caches) // 2
   heads_BSHE = (self).attention_before(h_BSD, parts, plains, cos, sin, dims, eps, )[1]
-  if torch.size(h_BSD, 0) == 1:
-    attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
-  else:
-    attended = torch.zeros_like(torch.transpose(torch.slice(heads_BSHE, 2, 0, (self).query_heads(dims, )), 1, 2))
-    for b in range(n):
-      row = (self).attend_cached(torch.slice(heads_BSHE, 0, b, b + 1), caches[b], caches[n + b], int(pasts[b]), dims, )
-      torch.copy_(torch.slice(attended, 0, b, b + 1), row)
+  attended = (self).attend_sequences(heads_BSHE, pasts, caches, dims, )
   h1 = (self).add_attended(h_BSD, attended, parts, dims, )
   y = (self).normed(h1, (self).reciprocal_rms(h1, eps, ), plains[1], )
   if not (self).senet(dims, ) and (self).mixture_kind(dims, ) < 2:

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.recipe.ModelConfigReader;
 
@@ -30,6 +31,9 @@ public final class CheckpointSummary {
         facts.fingerprint().items().forEach(fingerprint::put);
         summary.set("data_state", CanonicalJson.read(facts.dataState(), checkpoint.name()));
         summary.set("model", ModelConfigReader.write(facts.model()));
+        if (facts.model().hasLora()) {
+            summary.set("lora", ManifestText.lora(facts));
+        }
         summary.put(
                 "parameters",
                 manifest.parameters().stream()

@@ -16,6 +16,7 @@ import org.steelworks.core.spec.ModelSpec;
  * @param nextSample first sample index not trained yet
  * @param model architecture, so that a checkpoint alone can be exported
  * @param tokenizerDigest of the tokenizer's files, or null where the run has none
+ * @param base the frozen model where the checkpoint holds only an adapter; else null
  */
 public record CheckpointFacts(
         String recipeDigest,
@@ -25,8 +26,26 @@ public record CheckpointFacts(
         String dataLedger,
         long nextSample,
         ModelSpec model,
-        String tokenizerDigest) {
+        String tokenizerDigest,
+        BaseModel base) {
+
+    /** Of a checkpoint that holds a whole model. */
+    public CheckpointFacts(
+            String recipeDigest,
+            Fingerprint fingerprint,
+            long step,
+            long appliedSteps,
+            String dataLedger,
+            long nextSample,
+            ModelSpec model,
+            String tokenizerDigest) {
+        this(recipeDigest, fingerprint, step, appliedSteps, dataLedger, nextSample, model, tokenizerDigest, null);
+    }
+
     public CheckpointFacts {
+        if (model.hasLora() != (base != null)) {
+            throw new IllegalArgumentException("a checkpoint names a base model exactly if it holds an adapter");
+        }
         if (recipeDigest.isBlank()) {
             throw new IllegalArgumentException("recipe digest is empty");
         }

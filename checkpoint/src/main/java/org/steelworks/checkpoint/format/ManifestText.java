@@ -15,6 +15,7 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.tensor.Shape;
 
 /**
@@ -77,12 +78,31 @@ public final class ManifestText {
         field(text, "data", data.put("ledger", facts.dataLedger()).put("next_sample", facts.nextSample()));
         field(text, "tokenizer_digest", JsonNodeFactory.instance.textNode(facts.tokenizerDigest()));
         field(text, "model", ModelConfigReader.write(facts.model()));
+        if (facts.model().hasLora()) {
+            field(text, "lora", lora(facts));
+        }
         rows(
                 text,
                 "parameters",
                 manifest.parameters().stream().map(ManifestText::row).toList());
         rows(text, "buckets", manifest.buckets().stream().map(ManifestText::row).toList());
         return text.toString();
+    }
+
+    /** The adapter of a checkpoint that holds one, and its base model. */
+    public static ObjectNode lora(CheckpointFacts facts) {
+        LoraSpec spec = facts.model().lora();
+        ObjectNode lora = JsonNodeFactory.instance.objectNode();
+        lora.put("rank", spec.rank()).put("alpha", spec.alpha());
+        spec.targets().forEach(lora.putArray("targets")::add);
+        return lora.put("base_digest", facts.base().digest())
+                .put("base_folder", facts.base().folder());
+    }
+
+    private static LoraSpec lora(JsonNode lora) {
+        List<String> targets = new ArrayList<>();
+        need(lora, "targets").forEach(target -> targets.add(target.asText()));
+        return new LoraSpec(small(lora, "rank"), need(lora, "alpha").asDouble(), targets);
     }
 
     private static void field(StringBuilder text, String key, JsonNode value) {
@@ -138,6 +158,7 @@ public final class ManifestText {
                 .forEachRemaining(f -> fingerprint.put(f.getKey(), f.getValue().asText()));
         JsonNode data = need(root, "data");
         JsonNode tokenizer = root.path("tokenizer_digest");
+        JsonNode lora = root.get("lora");
         return new CheckpointFacts(
                 text(root, "recipe_digest"),
                 new Fingerprint(fingerprint),
@@ -145,8 +166,10 @@ public final class ManifestText {
                 whole(root, "applied_steps"),
                 text(data, "ledger"),
                 whole(data, "next_sample"),
-                ModelConfigReader.read(need(root, "model").toString(), where + ": model"),
-                tokenizer.isTextual() ? tokenizer.asText() : null);
+                ModelConfigReader.read(need(root, "model").toString(), where + ": model")
+                        .withLora(lora == null ? null : lora(lora)),
+                tokenizer.isTextual() ? tokenizer.asText() : null,
+                lora == null ? null : new BaseModel(text(lora, "base_digest"), text(lora, "base_folder")));
     }
 
     private static BucketEntry bucket(JsonNode row) {

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
@@ -36,6 +37,24 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
         evaluation(text);
         usage(text, spec, tokenizer);
         return text.toString();
+    }
+
+    /** The text of an adapter's {@code README.md}. */
+    String adapterText(LoraSpec lora, String base) {
+        StringBuilder text = new StringBuilder(2048);
+        text.append("---\nlibrary_name: peft\npipeline_tag: text-generation\ntags:\n- lora\n- steelworks\n---\n\n# ")
+                .append(title)
+                .append("\n\n");
+        origin.forEach(line -> text.append("- ").append(line).append('\n'));
+        text.append("\n## Adapter\n\n| item | value |\n|---|---|\n");
+        row(text, "base model", base);
+        row(text, "rank", lora.rank());
+        row(text, "alpha", lora.alpha());
+        row(text, "targets", String.join(", ", lora.targets()));
+        evaluation(text);
+        return text.append("\n## Use\n\n```python\nfrom peft import AutoPeftModelForCausalLM\n\n")
+                .append("model = AutoPeftModelForCausalLM.from_pretrained(\"PATH\")\n```\n")
+                .toString();
     }
 
     private static void architecture(StringBuilder text, ModelSpec spec, DType dtype) {

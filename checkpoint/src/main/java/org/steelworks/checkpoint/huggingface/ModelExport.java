@@ -3,12 +3,15 @@ package org.steelworks.checkpoint.huggingface;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,9 +25,11 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.family.ModelFamilies;
+import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
@@ -94,6 +99,11 @@ public final class ModelExport {
     public Report export(CheckpointFolder checkpoint, Path target) throws IOException {
         checkpoint.verify();
         CheckpointFacts facts = checkpoint.manifest().facts();
+        if (facts.model().hasLora()) {
+            try (AdaptedModel merged = AdaptedModel.of(checkpoint)) {
+                return export(facts.model().base(), merged, target);
+            }
+        }
         try (CheckpointWeights weights = new CheckpointWeights(checkpoint)) {
             return export(facts.model(), weights, target);
         }
@@ -101,6 +111,41 @@ public final class ModelExport {
 
     /** Exports weights from anywhere. */
     public Report export(ModelSpec spec, WeightSource weights, Path target) throws IOException {
+        return publish(
+                files(spec, weights), ParameterTable.of(spec), target, written -> compare(spec, weights, written));
+    }
+
+    /** Exports the adapter of a LoRA run as a PEFT folder, with the tokenizer and the generation settings. */
+    public Report exportAdapter(AdaptedModel model, Path target) throws IOException {
+        LoraSpec lora = model.lora().orElseThrow();
+        model.checkBase();
+        ModelSpec spec = model.base().spec();
+        ParameterTable table = ParameterTable.of(spec.withLora(lora));
+        Path base = model.base().folder().toRealPath();
+        Map<String, byte[]> small = new LinkedHashMap<>();
+        small.put(PeftConfig.FILE, json(PeftConfig.write(lora, base)));
+        small.put(PeftConfig.BASE_FILE, json(PeftConfig.writeBase(model.baseDigest())));
+        small.put(
+                "generation_config.json",
+                json(usage.generationOr(HuggingFaceConfig.generation(spec, settings.draws()))));
+        if (settings.tokenizer() != null) {
+            small.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
+        }
+        String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
+        small.put("README.md", settings.card().adapterText(lora, baseName).getBytes(StandardCharsets.UTF_8));
+        List<ExportFile> files =
+                new ArrayList<>(List.of(PeftWeights.write(table, model.adapter(), ElementType.of(settings.dtype()))));
+        small.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
+        return publish(files, table, target, written -> compare(files.get(0), written));
+    }
+
+    /** Reads a folder back before it is published. */
+    private interface Check {
+        void of(Path written) throws IOException;
+    }
+
+    private Report publish(List<ExportFile> content, ParameterTable table, Path target, Check check)
+            throws IOException {
         Path folder = target.toAbsolutePath().normalize();
         Store store = new DirectoryStore(folder.getParent());
         store.makeFolder("");
@@ -110,12 +155,11 @@ public final class ModelExport {
             throw new FileAlreadyExistsException(
                     folder + ": already exists; specify a folder that does not exist, or remove it");
         }
-        ParameterTable table = ParameterTable.of(spec);
         store.delete(temporary);
         store.makeFolder(temporary);
         try {
-            List<String> files = write(files(spec, weights), store, temporary);
-            compare(spec, weights, folder.resolveSibling(temporary));
+            List<String> files = write(content, store, temporary);
+            check.of(folder.resolveSibling(temporary));
             new AtomicPublish(store).folder("", temporary, name);
             return new Report(
                     folder,
@@ -158,8 +202,8 @@ public final class ModelExport {
         List<ExportFile> files = new ArrayList<>();
         for (int shard = 0; shard < plan.shards().size(); shard++) {
             SafetensorsHeader header = SafetensorsHeader.sorted(plan.shards().get(shard));
-            files.add(
-                    new ExportFile(plan.fileName(shard), header.fileBytes(), new ShardContent(header, table, weights)));
+            files.add(new ExportFile(
+                    plan.fileName(shard), header.fileBytes(), new ShardContent(header, table::find, weights)));
         }
         if (plan.shards().size() > 1) {
             small.put(ShardPlan.INDEX, json(index(plan)));
@@ -189,6 +233,19 @@ public final class ModelExport {
                 .map(parameter -> new SafetensorsHeader.Declared(parameter.name(), type, parameter.shape()))
                 .toList();
         return ShardPlan.of(tensors, settings.shardBytes());
+    }
+
+    private static void compare(ExportFile file, Path folder) throws IOException {
+        try (InputStream stored = Files.newInputStream(folder.resolve(file.name()))) {
+            for (long at = 0; at < file.size(); at += PIECE_ELEMENTS) {
+                ByteBuffer expected = ByteBuffer.allocate((int) Math.min(PIECE_ELEMENTS, file.size() - at));
+                file.content().read(at, expected);
+                if (!Arrays.equals(expected.array(), stored.readNBytes(expected.capacity()))) {
+                    throw new FormatException(folder.resolve(file.name())
+                            + " differs from what was written: the disk is faulty; export again");
+                }
+            }
+        }
     }
 
     /** Reads the folder as an import would and compares every stored byte with the source. */

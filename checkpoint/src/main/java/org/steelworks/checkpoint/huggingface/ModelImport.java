@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -94,6 +96,26 @@ public final class ModelImport implements WeightSource, Closeable {
 
     public ParameterTable table() {
         return table;
+    }
+
+    public Path folder() {
+        return folder;
+    }
+
+    /** Of all weights as fp32, in the table's order. Reads them all. */
+    public Digest128 digest() throws IOException {
+        return WeightSource.digest(table, this);
+    }
+
+    /** Equal for two imports only if they read the same, unchanged files as the same model. Reads no weight. */
+    public String identity() throws IOException {
+        StringBuilder identity = new StringBuilder(spec.toString());
+        for (SafetensorsReader file : files) {
+            BasicFileAttributes facts = Files.readAttributes(Path.of(file.name()), BasicFileAttributes.class);
+            identity.append(
+                    List.of(file.name(), String.valueOf(facts.fileKey()), facts.size(), facts.lastModifiedTime()));
+        }
+        return identity.toString();
     }
 
     /** The file's element type of a parameter. */

@@ -5,21 +5,23 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.Narrowing;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
-import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.model.Parameter;
 
 /** Computes any range of an exported safetensors file from a model's weights. */
 final class ShardContent implements ExportFile.Content {
     private final byte[] header;
     private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();
-    private final ParameterTable table;
+    private final Function<String, Parameter> parameters;
     private final WeightSource weights;
 
-    ShardContent(SafetensorsHeader header, ParameterTable table, WeightSource weights) {
+    /** @param parameters by the names of the file's tensors */
+    ShardContent(SafetensorsHeader header, Function<String, Parameter> parameters, WeightSource weights) {
         this.header = header.toBytes();
-        this.table = table;
+        this.parameters = parameters;
         this.weights = weights;
         header.entries().forEach(tensor -> tensors.put(header.dataStart() + tensor.begin(), tensor));
     }
@@ -50,12 +52,12 @@ final class ShardContent implements ExportFile.Content {
         ElementType type = tensor.type();
         long first = offset / type.bytes();
         if (type == ElementType.F32) {
-            weights.read(table.find(tensor.name()), first, out);
+            weights.read(parameters.apply(tensor.name()), first, out);
             return;
         }
         ByteBuffer wide = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        weights.read(table.find(tensor.name()), first, wide);
+        weights.read(parameters.apply(tensor.name()), first, wide);
         Narrowing.narrow(type, wide.flip(), out);
     }
 }

@@ -2,7 +2,11 @@ package org.steelworks.checkpoint.huggingface;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
 
 /** Where the fp32 weights of a model come from, range by range. Not thread-safe. */
 public interface WeightSource {
@@ -13,4 +17,19 @@ public interface WeightSource {
      * @throws IOException where the source cannot be read
      */
     void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
+
+    /** XXH3-128 of all weights of a model, in the table's order. */
+    static Digest128 digest(ParameterTable table, WeightSource source) throws IOException {
+        int piece = 1 << 18;
+        DigestStream stream = new DigestStream();
+        ByteBuffer buffer = ByteBuffer.allocate(piece * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        for (Parameter parameter : table.parameters()) {
+            for (long first = 0; first < parameter.length(); first += piece) {
+                buffer.clear().limit((int) Math.min(piece, parameter.length() - first) * Float.BYTES);
+                source.read(parameter, first, buffer);
+                stream.put(buffer.flip());
+            }
+        }
+        return stream.digest();
+    }
 }

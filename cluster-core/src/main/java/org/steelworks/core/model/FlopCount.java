@@ -16,14 +16,22 @@ public final class FlopCount {
     /** A multiplication and an addition, in one forward and two backward products. */
     private static final int PER_MULTIPLICATION = 6;
 
+    /** Frozen weights need no product for their own gradient. */
+    private static final int PER_FROZEN_MULTIPLICATION = 4;
+
     private FlopCount() {}
 
     /** Forward and backward of one sequence of {@code tokens} inputs. */
     public static double ofSequence(ModelSpec model, int tokens) {
-        ParameterTable table = ParameterTable.of(model);
+        ParameterTable trained = ParameterTable.of(model);
+        ParameterTable table = trained.base();
         double projections = (double) tokens * (table.length(LayerPart.QKV) + table.length(LayerPart.OUTPUT));
         double attention = (double) tokens * tokens * model.attention().queryWidth();
         double head = (double) tokens * model.vocabSize() * model.hiddenSize();
+        if (model.hasLora()) {
+            return PER_FROZEN_MULTIPLICATION * (model.layers() * (projections + feedForward(table, tokens)) + head)
+                    + PER_MULTIPLICATION * (model.layers() * attention + (double) tokens * trained.elements());
+        }
         return PER_MULTIPLICATION * (model.layers() * (projections + attention + feedForward(table, tokens)) + head);
     }
 

@@ -12,10 +12,14 @@ import org.steelworks.core.tensor.Shape;
  * @param init how it starts
  */
 public record Parameter(String name, Shape shape, int vector, long offset, Init init) {
-    /** Initial values: a normal distribution, or the constant {@code mean} where {@code deviation} is 0. */
-    public record Init(double mean, double deviation) {
+    /** Initial values: a normal or uniform distribution, or the constant {@code mean} where {@code deviation} is 0. */
+    public record Init(double mean, double deviation, boolean uniform) {
         static final Init ZERO = new Init(0, 0);
         static final Init ONE = new Init(1, 0);
+
+        public Init(double mean, double deviation) {
+            this(mean, deviation, false);
+        }
     }
 
     /** Elements of the tensor. */

@@ -29,8 +29,13 @@ public final class ParameterInit {
         }
         long key = key(seed, parameter.name());
         for (long i = first; out.hasRemaining(); i++) {
-            out.put((float) (init.mean() + init.deviation() * normal(key, i)));
+            out.put((float) (init.mean() + init.deviation() * (init.uniform() ? uniform(key, i) : normal(key, i))));
         }
+    }
+
+    /** Uniform, with mean 0 and deviation 1. */
+    private static double uniform(long key, long i) {
+        return StrictMath.sqrt(3) * (2 * (mix(key, 2 * i) >>> 11) * UNIT - 1);
     }
 
     /** Standard normal number of counter {@code i} under {@code key}. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -16,6 +17,9 @@ import org.steelworks.core.tensor.Shape;
  * All parameters of a model with their Hugging Face names and their places in the flat vectors; a function of the
  * {@link ModelSpec} alone. The order inside a vector is that of {@link LayerPart}, in which the kernels split it: query, key and value
  * stand together so that one product computes all three, and so do gate and up.
+ *
+ * <p>The table of a model with a LoRA adapter lists only the adapter, so nothing else gets a gradient, a bucket or a place in a
+ * checkpoint. The frozen parameters are in {@link #base}.
  */
 public final class ParameterTable {
     /** The fp32 elements that one buffer holds: just under 2 GiB. */
@@ -29,7 +33,10 @@ public final class ParameterTable {
     private final Map<String, Parameter> byName = new HashMap<>();
     private final Map<LayerPart, Long> partLengths = new EnumMap<>(LayerPart.class);
 
+    private final ParameterTable base;
+
     private ParameterTable(ModelSpec spec, long maxVectorElements) {
+        this.base = spec.hasLora() ? of(spec.base(), maxVectorElements) : this;
         this.maxVectorElements = maxVectorElements;
         this.spec = spec;
     }
@@ -41,6 +48,12 @@ public final class ParameterTable {
     /** The same with another limit above which the embedding and the head are cut, so that small models can be tested cut. */
     public static ParameterTable of(ModelSpec spec, long maxVectorElements) {
         ParameterTable table = new ParameterTable(spec, maxVectorElements);
+        if (spec.hasLora()) {
+            for (int layer = 0; layer < spec.layers(); layer++) {
+                table.addAdapter(layer);
+            }
+            return table;
+        }
         table.addEmbedding();
         for (int layer = 0; layer < spec.layers(); layer++) {
             table.addLayer(layer);
@@ -51,6 +64,11 @@ public final class ParameterTable {
 
     public ModelSpec spec() {
         return spec;
+    }
+
+    /** The table of the model without its adapter; this one where it has none. */
+    public ParameterTable base() {
+        return base;
     }
 
     /** Number of sections: embedding, layers, head. */
@@ -96,6 +114,26 @@ public final class ParameterTable {
     /** Number of trainable elements. */
     public long elements() {
         return vectors.stream().mapToLong(FlatVector::length).sum();
+    }
+
+    /** Every A of the layer, then every B. As in PEFT, A is uniform between plus and minus 1 / sqrt(inputs), and B is zero. */
+    private void addAdapter(int layer) {
+        List<String> modules = LoraSpec.adaptable(spec).stream()
+                .map(name -> LoraSpec.module(layer, name))
+                .filter(spec.lora()::adapts)
+                .toList();
+        int rank = spec.lora().rank();
+        Section section = new Section(layer + 1);
+        for (String module : modules) {
+            long inputs = base.find(module + ".weight").shape().extent(1);
+            Parameter.Init init = new Parameter.Init(0, 1 / StrictMath.sqrt(3.0 * inputs), true);
+            section.add(VectorKind.FP32, module + LoraAdapter.A, Shape.of(rank, inputs), init);
+        }
+        for (String module : modules) {
+            long outputs = base.find(module + ".weight").shape().extent(0);
+            section.add(VectorKind.FP32, module + LoraAdapter.B, Shape.of(outputs, rank), Parameter.Init.ZERO);
+        }
+        section.close();
     }
 
     private void addEmbedding() {

@@ -23,6 +23,7 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -124,6 +125,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 Reason.class,
                 SlotProtocol.Leaving.class,
                 StepNotice.WithoutTcp.class,
-                Arithmetic.class);
+                Arithmetic.class,
+                LoraSpec.class);
     }
 }

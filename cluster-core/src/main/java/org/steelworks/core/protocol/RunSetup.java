@@ -104,9 +104,30 @@ public record RunSetup(
                 other);
     }
 
+    /** The same run without its model's adapter. */
+    public RunSetup withoutLora() {
+        return new RunSetup(
+                run,
+                model.base(),
+                train,
+                sequenceLength,
+                init,
+                checkpoints,
+                checkpointEvery,
+                validationBatches,
+                objective,
+                threads,
+                arithmetic);
+    }
+
     /** The setup for a chapter's fingerprint; unchanged if that is null. */
     public RunSetup matching(Fingerprint fingerprint) {
         return fingerprint == null ? this : with(Arithmetic.of(fingerprint));
+    }
+
+    /** Whether every worker needs the weights that the run began with at each step: as a reference, or as LoRA's frozen base. */
+    public boolean needsStart() {
+        return (objective != null && objective.needsStart()) || model.hasLora();
     }
 
     /** Numbers of a sample. */

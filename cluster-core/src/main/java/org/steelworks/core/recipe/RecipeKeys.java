@@ -28,7 +28,7 @@ import org.steelworks.core.spec.TrainSpec;
 final class RecipeKeys {
     private static final Set<RunKind> PRETRAINING = EnumSet.of(RunKind.PRETRAIN);
     static final Set<RunKind> TUNING = EnumSet.of(RunKind.SFT, RunKind.DPO, RunKind.GRPO);
-    private static final Set<RunKind> TRAINING = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO);
+    static final Set<RunKind> TRAINING = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO);
     static final Set<RunKind> SFT = EnumSet.of(RunKind.SFT);
     private static final Set<RunKind> DPO = EnumSet.of(RunKind.DPO);
     private static final Set<RunKind> GRPO = EnumSet.of(RunKind.GRPO);
@@ -88,6 +88,7 @@ final class RecipeKeys {
                 "Recipes that run in order, given as files or inline. Each stage starts from the previous "
                         + "stage's model.");
         model();
+        LoraKeys.declare();
         data();
         ExampleKeys.declare();
         train();
@@ -604,7 +605,9 @@ final class RecipeKeys {
 
     /** Whether a resolved text has the key although nobody gave it. */
     static boolean alwaysWritten(String path) {
-        return !ONLY_WHERE_GIVEN.contains(path) && !path.startsWith(FieldRole.SECTION);
+        return !ONLY_WHERE_GIVEN.contains(path)
+                && !path.startsWith(FieldRole.SECTION)
+                && !path.startsWith(LoraKeys.SECTION);
     }
 
     /** Whether a kind has a key of that path. */

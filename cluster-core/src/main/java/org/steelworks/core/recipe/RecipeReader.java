@@ -454,7 +454,7 @@ public final class RecipeReader {
     private ModelSource model(RecipeValues values, String key, ModelSpec before) {
         if (values.isOpen(key)) {
             checkLength(values, before);
-            return new ModelSource(null, before, null, values.text("model.tokenizer"));
+            return new ModelSource(null, LoraKeys.apply(values, before, true), null, values.text("model.tokenizer"));
         }
         Path config = Path.of(values.text(key));
         ModelSpec spec = null;
@@ -468,6 +468,7 @@ public final class RecipeReader {
                 // the weights of a hub model may not be there yet
                 boolean onHub = key.equals(INIT) && values.isOnHub(key);
                 spec = modelConfigs.apply(onHub ? config.resolve("config.json") : config);
+                spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isOpen(INIT));
                 if (key.equals(INIT)) {
                     checkLength(values, spec);
                 } else {

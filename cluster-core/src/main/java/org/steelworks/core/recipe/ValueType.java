@@ -404,6 +404,37 @@ sealed interface ValueType {
         }
     }
 
+    /** One name, or a list of at least one. */
+    record Names() implements ValueType {
+        private static final Texts LIST = new Texts();
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            Object names = value instanceof YamlValue.Scalar ? List.of(scalar(value)) : LIST.read(value, folder);
+            if (((List<?>) names).isEmpty()) {
+                throw new WrongValue(value.place(), "is an empty list");
+            }
+            return names;
+        }
+
+        @Override
+        public String allowed() {
+            return "a name or a list of names";
+        }
+
+        @Override
+        public String write(Object value) {
+            return LIST.write(value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = LIST.schema().put("minItems", 1);
+            schema.putArray("type").add("array").add("string");
+            return schema;
+        }
+    }
+
     /** A program with its arguments, maybe empty; what names a file in the recipe's folder is that file from anywhere. */
     record Command() implements ValueType {
         private static final Texts WORDS = new Texts();

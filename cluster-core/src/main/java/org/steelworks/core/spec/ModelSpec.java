@@ -20,6 +20,7 @@ import java.util.OptionalInt;
  * @param feedForward the feed-forward part of every layer
  * @param bosId begin-of-sequence id, -1 where absent
  * @param eosId end-of-sequence id, -1 where absent
+ * @param lora the adapter that a run trains while all else is frozen; null where all weights are trained
  */
 public record ModelSpec(
         String family,
@@ -34,7 +35,9 @@ public record ModelSpec(
         RopeSpec rope,
         FeedForwardSpec feedForward,
         int bosId,
-        int eosId) {
+        int eosId,
+        LoraSpec lora) {
+
     /** The family of a model that names none. */
     public static final String QWEN2 = "qwen2";
 
@@ -74,12 +77,31 @@ public record ModelSpec(
                 .window(attention.window())
                 .rope(rope)
                 .feedForward(feedForward)
-                .tokenIds(bosId, eosId);
+                .tokenIds(bosId, eosId)
+                .lora(lora);
+    }
+
+    public boolean hasLora() {
+        return lora != null;
+    }
+
+    /** The same model with this adapter, or with none for null. */
+    public ModelSpec withLora(LoraSpec adapter) {
+        return toBuilder().lora(adapter).build();
+    }
+
+    /** The model without its adapter. */
+    public ModelSpec base() {
+        return withLora(null);
     }
 
     /** The same model with this many layers and this vocabulary size. */
     public ModelSpec withSize(int layers, int vocabSize) {
-        return toBuilder().layers(layers).vocabSize(vocabSize).build();
+        return toBuilder()
+                .layers(layers)
+                .vocabSize(vocabSize)
+                .lora(hasLora() ? lora.inEveryLayer() : null)
+                .build();
     }
 
     /** Longest sequence that is computed. A sliding window has no effect up to its own length, and is not computed beyond. */
@@ -119,6 +141,7 @@ public record ModelSpec(
         private FeedForwardSpec feedForward;
         private int bosId = -1;
         private int eosId = -1;
+        private LoraSpec lora;
 
         private Builder() {}
 
@@ -205,6 +228,11 @@ public record ModelSpec(
             return this;
         }
 
+        public Builder lora(LoraSpec lora) {
+            this.lora = lora;
+            return this;
+        }
+
         /** Throws {@link IllegalArgumentException} with the {@code config.json} key of a value that is not valid. */
         public ModelSpec build() {
             return new ModelSpec(
@@ -221,7 +249,8 @@ public record ModelSpec(
                     rope,
                     Objects.requireNonNull(feedForward, "feedForward"),
                     bosId,
-                    eosId);
+                    eosId,
+                    lora);
         }
 
         private int widthPerHead() {

@@ -79,6 +79,11 @@ public final class SpecDigest {
         out.put("bos_token_id", m.bosId());
         out.put("eos_token_id", m.eosId());
         addDifferencesFromQwen2(m, out);
+        if (m.hasLora()) {
+            ObjectNode lora = out.putObject("lora").put("rank", m.lora().rank());
+            lora.put("alpha", exact(m.lora().alpha()));
+            m.lora().targets().forEach(lora.putArray("targets")::add);
+        }
         if (source.init() != null) {
             out.put("init", content("model.init", source.init(), contents));
         }

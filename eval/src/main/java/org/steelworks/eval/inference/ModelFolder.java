@@ -12,8 +12,11 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.ParameterPiece;
@@ -23,8 +26,8 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * What a user means by a model: a Hugging Face folder, a checkpoint, a folder of checkpoints, or a run's folder, of which
- * the newest sound checkpoint is taken. Not thread-safe.
+ * What a user means by a model: a Hugging Face folder, a PEFT adapter, a checkpoint, a folder of checkpoints, or a run's folder, of
+ * which the newest sound checkpoint is taken. An adapter appears merged into its base. Not thread-safe.
  */
 public final class ModelFolder implements Closeable {
     private static final String TOKENIZER = "tokenizer";
@@ -38,6 +41,9 @@ public final class ModelFolder implements Closeable {
     private final Closeable owner;
     private final List<Path> tokenizerPlaces;
     private final List<String> notes;
+
+    /** Null for a checkpoint. */
+    private Path huggingFace;
 
     private <S extends WeightSource & Closeable> ModelFolder(
             String name,
@@ -72,30 +78,55 @@ public final class ModelFolder implements Closeable {
             throw new NoSuchFileException(path + ": is a file; give the folder that holds the model");
         }
         Path folder = path.toAbsolutePath().normalize();
+        if (PeftConfig.isIn(folder)) {
+            return ofPeft(folder, nameOf(folder, path.toString()));
+        }
         if (Files.isRegularFile(folder.resolve("config.json"))) {
             ModelImport model = ModelImport.open(folder);
             String origin = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
-            return new ModelFolder(
+            ModelFolder opened = new ModelFolder(
                     nameOf(folder, path.toString()), origin, null, model.spec(), model, List.of(folder), List.of());
+            opened.huggingFace = folder;
+            return opened;
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
-        return of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
+        return hasLora(found)
+                ? of(found, AdaptedModel.of(found.checkpoint()), placesAround(folder))
+                : of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
+    }
+
+    private static boolean hasLora(CheckpointLocation.Found found) {
+        return found.checkpoint().manifest().facts().model().hasLora();
+    }
+
+    /** What the adapter's folder lacks of tokenizer and generation settings is the base's. */
+    private static ModelFolder ofPeft(Path folder, String name) throws IOException {
+        AdaptedModel model = AdaptedModel.ofPeft(folder);
+        Path base = model.base().folder();
+        String origin = "adapter " + nameOf(folder, String.valueOf(folder.getFileName())) + " on "
+                + nameOf(base, String.valueOf(base.getFileName()));
+        ModelFolder opened =
+                new ModelFolder(name, origin, null, model.base().spec(), model, List.of(folder, base), List.of());
+        opened.huggingFace = ModelUsage.hasGeneration(folder) ? folder : base;
+        return opened;
     }
 
     /** A checkpoint whose weights are verified as they are read. It stays readable if its run deletes it. */
     public static ModelFolder checking(CheckpointLocation.Found found) throws IOException {
-        return of(found, CheckpointWeights.checking(found.checkpoint()), List.of());
+        return hasLora(found)
+                ? of(found, AdaptedModel.of(found.checkpoint()), List.of())
+                : of(found, CheckpointWeights.checking(found.checkpoint()), List.of());
     }
 
-    private static ModelFolder of(
-            CheckpointLocation.Found found, CheckpointWeights weights, List<Path> tokenizerPlaces) {
+    private static <S extends WeightSource & Closeable> ModelFolder of(
+            CheckpointLocation.Found found, S weights, List<Path> tokenizerPlaces) {
         CheckpointFolder checkpoint = found.checkpoint();
         CheckpointFacts facts = checkpoint.manifest().facts();
         return new ModelFolder(
                 checkpoint.name(),
                 "step " + facts.step() + " of recipe " + facts.recipeDigest(),
                 facts.tokenizerDigest(),
-                facts.model(),
+                facts.model().base(),
                 weights,
                 tokenizerPlaces,
                 found.passedOver());
@@ -161,9 +192,9 @@ public final class ModelFolder implements Closeable {
         return notes;
     }
 
-    /** Its folder where it is a Hugging Face model; empty for a checkpoint. */
+    /** Its folder where it is a Hugging Face model, and for a PEFT adapter the one with its generation settings; empty for a checkpoint. */
     public Optional<Path> huggingFace() {
-        return source instanceof ModelImport ? Optional.of(tokenizerPlaces.get(0)) : Optional.empty();
+        return Optional.ofNullable(huggingFace);
     }
 
     /** The folder of the tokenizer that lies with the model. */

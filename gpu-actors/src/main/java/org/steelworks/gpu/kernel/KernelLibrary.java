@@ -31,6 +31,7 @@ public final class KernelLibrary implements AutoCloseable {
             "head.ts",
             "layer.ts",
             "layout.ts",
+            "lora.ts",
             "memory.ts",
             "objective.ts");
 

@@ -14,7 +14,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  * Forward and backward of one decoder layer; the same object serves all layers. Attention, norms and the dense
  * feed-forward parts have backward passes of their own; the other mixtures' is autograd's.
  */
-final class DecoderLayer {
+final class DecoderLayer implements Layer {
     /**
      * Where the tokens at hand stand.
      *
@@ -50,9 +50,11 @@ final class DecoderLayer {
     /** What a dense feed-forward part keeps. */
     private record Dense(DeviceTensor both, DeviceTensor gate) {}
 
-    /** A forward pass and what its backward pass needs; owns all of it, the layer's input included. */
-    static final class Trace implements AutoCloseable {
+    private final class Kept implements Trace {
         private final TensorScope scope = new TensorScope();
+        private final DeviceVectors weights;
+        private final int section;
+        private final Places places;
         private final DeviceTensor input;
         private DeviceTensor matmul;
         private Attention attention;
@@ -60,13 +62,21 @@ final class DecoderLayer {
         private Graph graph;
         private DeviceTensor out;
 
-        private Trace(DeviceTensor input) {
+        private Kept(DeviceVectors weights, int section, DeviceTensor input, Places places) {
+            this.weights = weights;
+            this.section = section;
+            this.places = places;
             this.input = scope.own(input);
         }
 
-        /** The layer's output; whoever takes it closes it. */
-        DeviceTensor out() {
+        @Override
+        public DeviceTensor out() {
             return out;
+        }
+
+        @Override
+        public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean adding) {
+            return DecoderLayer.this.backward(this, gradient, weights, sums, section, places, adding);
         }
 
         @Override
@@ -114,8 +124,8 @@ final class DecoderLayer {
                         || spec.feedForward().kind() == FeedForwardKind.SOFTMOE_V1);
     }
 
-    /** Output without anything kept; the caller owns it. */
-    DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, Places places) {
+    @Override
+    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, Places places) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
             DeviceTensor plain = weights.fp32(section);
@@ -130,9 +140,9 @@ final class DecoderLayer {
         }
     }
 
-    /** Output with what the backward pass needs, which the caller owns; takes over {@code input}. */
-    Trace trace(DeviceVectors weights, int section, DeviceTensor input, Places places) {
-        Trace trace = new Trace(input);
+    @Override
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, Places places) {
+        Kept trace = new Kept(weights, section, input, places);
         try {
             return fill(trace, weights, section, places);
         } catch (RuntimeException e) {
@@ -141,7 +151,7 @@ final class DecoderLayer {
         }
     }
 
-    private Trace fill(Trace trace, DeviceVectors weights, int section, Places places) {
+    private Trace fill(Kept trace, DeviceVectors weights, int section, Places places) {
         DeviceTensor plain = weights.fp32(section);
         trace.matmul = narrowing.plain(weights.matmul(section), trace.scope);
         trace.attention = attention(trace.scope, trace.input, trace.matmul, plain, places);
@@ -175,9 +185,8 @@ final class DecoderLayer {
                                 .callAll(scope, input, matmul, plain, places.cos, places.sin, dims, eps, places.parts));
     }
 
-    /** Stores the layer's flat gradients and gives the gradient of its input, which the caller owns. */
-    DeviceTensor backward(
-            Trace trace,
+    private DeviceTensor backward(
+            Kept trace,
             DeviceTensor gradient,
             DeviceVectors weights,
             DeviceVectors sums,
@@ -217,7 +226,7 @@ final class DecoderLayer {
     }
 
     private DeviceTensor feedForwardBackward(
-            Trace trace,
+            Kept trace,
             DeviceTensor gradient,
             DeviceTensor plain,
             DeviceTensor sumMatmul,
@@ -241,24 +250,17 @@ final class DecoderLayer {
                 graph.out, graph.y, graph.matrices, graph.plain, gradient, sumMatmul, sumPlain, mode);
     }
 
-    /**
-     * Output at the positions behind those that the caches hold, which take the new keys and values.
-     *
-     * @param pasts positions that each cache holds
-     */
-    DeviceTensor extend(
+    @Override
+    public DeviceTensor extend(
             DeviceVectors weights,
             int section,
             DeviceTensor input,
             Places places,
-            List<KvCache> caches,
+            List<DeviceTensor> caches,
             DeviceTensor pasts) {
-        List<DeviceTensor> tensors = new ArrayList<>();
-        caches.forEach(cache -> tensors.add(cache.keys(section - 1)));
-        caches.forEach(cache -> tensors.add(cache.values(section - 1)));
         try (TensorScope scope = new TensorScope()) {
             return cached.callWith(
-                    tensors,
+                    caches,
                     input,
                     narrowing.plain(weights.matmul(section), scope),
                     weights.fp32(section),

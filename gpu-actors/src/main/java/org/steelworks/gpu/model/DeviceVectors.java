@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
@@ -26,6 +27,9 @@ public final class DeviceVectors implements AutoCloseable {
     private final boolean shared;
     private final DeviceTensor[] vectors;
     private final boolean[] loaded;
+
+    /** Where all weights but an adapter's are read: the frozen base, or else these vectors themselves. */
+    private DeviceVectors base = this;
 
     private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host) {
         this.library = library;
@@ -60,6 +64,21 @@ public final class DeviceVectors implements AutoCloseable {
     /** The host's memory that these tensors are of; null if the device alone has them. */
     public FlatVectors host() {
         return host;
+    }
+
+    /** Whether these are the vectors of a LoRA adapter. As weights they need {@link #adapt} before the first pass. */
+    public boolean isAdapter() {
+        return table.spec().hasLora();
+    }
+
+    /** Puts this adapter on loaded weights of its base model, which stay the caller's. */
+    public void adapt(DeviceVectors frozen) {
+        this.base = frozen;
+    }
+
+    /** The same weights with the adapter off. */
+    public DeviceVectors base() {
+        return base;
     }
 
     /** Bytes of the tensors. */
@@ -129,21 +148,26 @@ public final class DeviceVectors implements AutoCloseable {
         return library.view(of.bytes(vector.ordinal()), of.dtype(vector.ordinal()), vector.length());
     }
 
+    /** Empty for a layer that is not adapted. */
+    Optional<DeviceTensor> adapter(int section) {
+        return Optional.ofNullable(table.vector(section, VectorKind.FP32)).map(vector -> vectors[vector.ordinal()]);
+    }
+
     DeviceTensor matmul(int section) {
-        return vectors[table.vector(section, VectorKind.MATMUL).ordinal()];
+        return base.vectors[base.table.vector(section, VectorKind.MATMUL).ordinal()];
     }
 
     DeviceTensor fp32(int section) {
-        return vectors[table.vector(section, VectorKind.FP32).ordinal()];
+        return base.vectors[base.table.vector(section, VectorKind.FP32).ordinal()];
     }
 
     RowBlocks embedding() {
-        return blocks(0, VectorKind.FP32);
+        return base.blocks(0, VectorKind.FP32);
     }
 
     /** The head's matrix: its own, or the embedding's where tied. */
     RowBlocks vocabulary() {
-        return table.spec().tied() ? embedding() : blocks(table.sections() - 1, VectorKind.MATMUL);
+        return table.spec().tied() ? embedding() : base.blocks(table.sections() - 1, VectorKind.MATMUL);
     }
 
     private RowBlocks blocks(int section, VectorKind kind) {

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.model;
 
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -38,10 +39,11 @@ final class Head {
 
     /**
      * Whether SFT computes logits only for the tokens that it learns. That changes the rounding, so Qwen2 and Steel-LLM models
-     * compute all of them: their stored runs have to resume to the same bits.
+     * compute all of them unless they have an adapter: their stored runs have to resume to the same bits.
      */
     static boolean skipsUnlearnt(ModelSpec spec) {
-        return spec.feedForward().isSwiGlu() && !spec.family().equals(ModelSpec.QWEN2);
+        return spec.hasLora()
+                || (spec.feedForward().isSwiGlu() && !spec.family().equals(ModelSpec.QWEN2));
     }
 
     /** What a loss is taken of. */
@@ -92,12 +94,24 @@ final class Head {
                 .toList());
     }
 
+    /** Where the gradients of the head's own parameters go. */
+    private record Sums(RowBlocks vocabulary, DeviceTensor finalGain) {}
+
+    /** The kernels skip the products for an empty sum, which stands for a frozen parameter. */
+    private Sums sums(DeviceVectors all, RowBlocks vocabulary, TensorScope scope) {
+        if (!all.isAdapter()) {
+            return new Sums(all.vocabulary(), all.finalGain());
+        }
+        DeviceTensor frozen = scope.own(memory.zeros(0));
+        return new Sums(new RowBlocks(Collections.nCopies(vocabulary.blocks().size(), frozen)), frozen);
+    }
+
     /**
      * Loss and gradients; writes the vocabulary's and the final gain's.
      *
      * @param rowFactor gradient of the loss sum
      */
-    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors sums, boolean adding) {
+    Result forwardBackward(Pass pass, double rowFactor, DeviceVectors target, boolean adding) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor gain = pass.weights.finalGain();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
@@ -107,6 +121,7 @@ final class Head {
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(x));
             DeviceTensor factors = scope.own(factors(pass.loss, rowFactor));
             RowBlocks vocabulary = vocabulary(pass.weights, scope);
+            Sums sums = sums(target, vocabulary, scope);
             Kernel chunk = library.kernel("head_chunk");
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding);
             run(chunks, pass.cancellation, rows -> chunk.callWith(
@@ -129,13 +144,23 @@ final class Head {
 
     /** As {@link #forwardBackward}, without the work for prompts and padding. The batch has at least one target. */
     Result forwardBackwardOfLearnt(Pass pass, MicroBatch batch, double rowFactor, DeviceVectors sums, boolean adding) {
-        MicroBatch row = LearntTokens.of(
-                        batch, IntStream.range(0, batch.positions()).toArray())
-                .row();
+        MicroBatch row = learntRow(batch);
         try (TensorScope scope = new TensorScope()) {
             Taken taken = take(pass, row, scope);
             Result result = forwardBackward(taken.pass, rowFactor, sums, adding);
             return new Result(result.lossSum(), putBack(scope.own(result.gradient()), taken, pass));
+        }
+    }
+
+    private static MicroBatch learntRow(MicroBatch batch) {
+        return LearntTokens.of(batch, IntStream.range(0, batch.positions()).toArray())
+                .row();
+    }
+
+    /** As {@link #lossSum}, without the work for prompts and padding. The batch has at least one target. */
+    double lossSumOfLearnt(Pass pass, MicroBatch batch) {
+        try (TensorScope scope = new TensorScope()) {
+            return lossSum(take(pass, learntRow(batch), scope).pass);
         }
     }
 
@@ -184,7 +209,12 @@ final class Head {
      * @param factor of the gradient
      */
     Weighed weighted(
-            Pass pass, MicroBatch batch, TokenObjective objective, double factor, DeviceVectors sums, boolean adding) {
+            Pass pass,
+            MicroBatch batch,
+            TokenObjective objective,
+            double factor,
+            DeviceVectors target,
+            boolean adding) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor gain = pass.weights.finalGain();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain, eps);
@@ -200,6 +230,7 @@ final class Head {
                 weights.putFloat((float) (factor * weighed.entropies()[i]));
             }
             DeviceTensor given = scope.own(library.input(weights.flip(), DType.F32, pass.positions(), 2));
+            Sums sums = sums(target, vocabulary, scope);
             Kernel chunk = library.kernel("head_weighted");
             run(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), adding, entropy),

@@ -1,11 +1,14 @@
 package org.steelworks.gpu.model;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.LayerPart;
+import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -34,6 +37,23 @@ final class KernelLayout {
         LongStream parts = Arrays.stream(LayerPart.values()).mapToLong(table::length);
         return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic == Arithmetic.V1 ? 0 : 1))
                 .toArray();
+    }
+
+    /** The lengths of the parts of a layer's adapter, as {@code kernels/lora.ts} lists them. */
+    static long[] adapterSizes(ParameterTable table, int layer) {
+        // products of the same input share one part for their A
+        int[] partOfA = {0, 0, 0, 1, 2, 2, 3};
+        int firstB = 4;
+        long[] sizes = new long[firstB + partOfA.length];
+        List<String> names = LoraSpec.adaptable(table.spec());
+        for (int i = 0; i < names.size(); i++) {
+            String module = LoraSpec.module(layer, names.get(i));
+            if (table.spec().lora().adapts(module)) {
+                sizes[partOfA[i]] += table.find(module + LoraAdapter.A).length();
+                sizes[firstB + i] = table.find(module + LoraAdapter.B).length();
+            }
+        }
+        return sizes;
     }
 
     private static int mixture(FeedForwardKind kind) {

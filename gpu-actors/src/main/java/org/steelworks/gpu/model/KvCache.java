@@ -1,5 +1,7 @@
 package org.steelworks.gpu.model;
 
+import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -47,6 +49,14 @@ public final class KvCache implements AutoCloseable {
 
     void grow(int positions) {
         length += positions;
+    }
+
+    /** A layer's keys of each sequence, then its values of each. */
+    static List<DeviceTensor> tensors(List<KvCache> caches, int layer) {
+        return Stream.concat(
+                        caches.stream().map(cache -> cache.keys(layer)),
+                        caches.stream().map(cache -> cache.values(layer)))
+                .toList();
     }
 
     DeviceTensor keys(int layer) {

@@ -20,9 +20,13 @@ final class Network implements AutoCloseable {
     final ModelSpec spec;
     final KernelLibrary library;
     final DeviceMemory memory;
-    final DecoderLayer layer;
     final Head head;
     private final TensorScope constants = new TensorScope();
+    private final DecoderLayer plainLayer;
+
+    /** Null where the model has no adapter. */
+    private final LoraLayer loraLayer;
+
     private final Arithmetic arithmetic;
     private final DeviceTensor dims;
     private final RotaryTable rotary;
@@ -36,19 +40,31 @@ final class Network implements AutoCloseable {
         this.library = library;
         this.memory = library.memory();
         this.dims = constants.own(memory.integers(
-                KernelLayout.dims(table, !DeviceFacts.multipliesBfloat16(memory.placement()), arithmetic)));
+                KernelLayout.dims(table.base(), !DeviceFacts.multipliesBfloat16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         Narrowing narrowing = new Narrowing(library, precision);
         this.rotary = new RotaryTable(library, spec);
-        this.layer = new DecoderLayer(library, narrowing, spec, dims, eps);
+        this.plainLayer = new DecoderLayer(library, narrowing, spec, dims, eps);
+        this.loraLayer = spec.hasLora() ? new LoraLayer(library, narrowing, table, dims, eps, constants) : null;
         this.head = new Head(
                 library, narrowing, spec, dims, eps, constants.own(memory.integers(narrowing.mixed() ? 1 : 0)));
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
     }
 
+    /** The frozen base alone is computed as any model without an adapter. */
+    Layer layer(DeviceVectors weights) {
+        return weights.isAdapter() ? loraLayer : plainLayer;
+    }
+
+    /** The lowest section that has a gradient. */
+    int firstTrainedSection() {
+        return table.vectors().get(0).section();
+    }
+
     DeviceVectors bind(FlatVectors vectors) {
-        if (!vectors.table().vectors().equals(table.vectors())) {
+        ParameterTable expected = vectors.table().spec().hasLora() ? table : table.base();
+        if (!vectors.table().vectors().equals(expected.vectors())) {
             throw new IllegalArgumentException("the flat vectors and the decoder belong to different models");
         }
         return DeviceVectors.of(library, vectors);
@@ -147,7 +163,7 @@ final class Network implements AutoCloseable {
         DeviceTensor h = embed(ids(batch, scope), weights, scope);
         for (int section = 1; section <= spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
-            DeviceTensor next = scope.own(layer.infer(weights, section, h, places));
+            DeviceTensor next = scope.own(layer(weights).infer(weights, section, h, places));
             h.close();
             h = next;
         }

@@ -185,7 +185,8 @@ public final class SteelDecoder implements AutoCloseable {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor h = network.hidden(batch, weights, scope, cancellation);
             Head.Pass pass = new Head.Pass(weights, h, network.targets(batch, scope), loss, cancellation);
-            double sum = network.head.lossSum(pass);
+            boolean skips = network.spec.hasLora() && loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0;
+            double sum = skips ? network.head.lossSumOfLearnt(pass, batch) : network.head.lossSum(pass);
             return new MicroBatchLoss(loss.value(sum, targets), sum, targets);
         }
     }
@@ -320,7 +321,9 @@ public final class SteelDecoder implements AutoCloseable {
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
-                DeviceTensor next = scope.own(network.layer.extend(weights, section, h, places, caches, held));
+                List<DeviceTensor> ofLayer = KvCache.tensors(caches, section - 1);
+                DeviceTensor next =
+                        scope.own(network.layer(weights).extend(weights, section, h, places, ofLayer, held));
                 h.close();
                 h = next;
             }

@@ -65,6 +65,12 @@ public final class TrainingKernels {
         if (arithmetic != Arithmetic.V1) {
             kernels.addAll(List.of("apart_forward", "apart_backward", "take_rows", "take_rows_backward"));
         }
+        if (model.hasLora()) {
+            kernels.addAll(List.of("lora_forward", "lora_backward", "take_rows", "take_rows_backward"));
+            if (kernels.contains("layer_cached")) {
+                kernels.add("lora_cached");
+            }
+        }
         return kernels;
     }
 }

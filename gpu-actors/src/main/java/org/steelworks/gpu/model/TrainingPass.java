@@ -10,7 +10,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 /** Forward and backward of one micro-batch; owns every tensor it makes, but not the views it is given. */
 final class TrainingPass implements AutoCloseable {
     /** What the backward pass needs of a layer: its input alone, or a trace that is kept. */
-    private record Kept(DeviceTensor input, DecoderLayer.Trace trace) {}
+    private record Kept(DeviceTensor input, Layer.Trace trace) {}
 
     private final Network network;
     private final TensorScope scope = new TensorScope();
@@ -82,8 +82,10 @@ final class TrainingPass implements AutoCloseable {
         listener.onGradient(network.spec.layers() + 1);
         gradient = backward(gradient, places, listener);
         cancellation.check("gradient of the embedding");
-        boolean headWrote = network.spec.tied();
-        network.embedBackward(ids, gradient, target.sums(), target.adding() || headWrote);
+        if (network.firstTrainedSection() == 0) {
+            boolean headWrote = network.spec.tied();
+            network.embedBackward(ids, gradient, target.sums(), target.adding() || headWrote);
+        }
         listener.onGradient(0);
         return ended.loss();
     }
@@ -94,11 +96,15 @@ final class TrainingPass implements AutoCloseable {
         for (int section = 1; section <= network.spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
             begin(section, listener);
-            if (section <= recomputeLayers) {
+            if (section < network.firstTrainedSection()) {
+                try (DeviceTensor input = h) {
+                    h = scope.own(network.layer(weights).infer(weights, section, input, places));
+                }
+            } else if (section <= recomputeLayers) {
                 kept.push(new Kept(h, null));
-                h = scope.own(network.layer.infer(weights, section, h, places));
+                h = scope.own(network.layer(weights).infer(weights, section, h, places));
             } else {
-                DecoderLayer.Trace trace = network.layer.trace(weights, section, h, places);
+                Layer.Trace trace = network.layer(weights).trace(weights, section, h, places);
                 kept.push(new Kept(null, trace));
                 h = scope.own(trace.out());
             }
@@ -116,15 +122,19 @@ final class TrainingPass implements AutoCloseable {
         DeviceTensor gradient = head;
         for (int section = network.spec.layers(); section >= 1; section--) {
             cancellation.check("gradient of layer " + (section - 1));
+            if (section < network.firstTrainedSection()) {
+                listener.onGradient(section);
+                continue;
+            }
             Kept layer = kept.pop();
-            DecoderLayer.Trace trace =
-                    layer.trace != null ? layer.trace : network.layer.trace(weights, section, layer.input, places);
+            Layer.Trace trace = layer.trace != null
+                    ? layer.trace
+                    : network.layer(weights).trace(weights, section, layer.input, places);
             try (trace) {
                 if (layer.trace == null) {
                     trace.out().close();
                 }
-                DeviceTensor next = scope.own(network.layer.backward(
-                        trace, gradient, weights, target.sums(), section, places, target.adding()));
+                DeviceTensor next = scope.own(trace.backward(gradient, target.sums(), target.adding()));
                 gradient.close();
                 gradient = next;
             }

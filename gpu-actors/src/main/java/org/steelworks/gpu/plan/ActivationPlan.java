@@ -63,6 +63,12 @@ final class ActivationPlan {
             attention +=
                     product * (heads.queryWidth() + heads.kvWidth()) + FP32 * (long) (heads.heads() + heads.kvHeads());
         }
+        if (spec.hasLora()) {
+            // the product with each A
+            attention += (long) product
+                    * spec.lora().rank()
+                    * spec.lora().inEveryLayer().targets().size();
+        }
         long plain = spec.feedForward().mlp() == MlpKind.RAW ? 0 : 1;
         boolean dense = plain == 0
                 && (spec.feedForward().kind() == FeedForwardKind.RAW

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.TrainSpec;
  *     reduced buckets that other members read
  * @param inbox what it reads of other members' gradients: roots of buckets it is primary of, and reduced buckets of the others. Between
  *     workers of one machine that is their memory, mapped: it counts as resident for both, and exists once
- * @param reference weights that the run began with, where each step compares with them
+ * @param reference weights that the run began with, where each step compares with them or they are LoRA's frozen base
  * @param moments AdamW's two, of the buckets it holds
  * @param snapshots buckets that are copied while a checkpoint is written and training goes on
  * @param activations of one micro-batch, at their peak, or the keys and values of the answers that the model writes before, whichever
@@ -80,7 +80,7 @@ public record MemoryPlan(
         apart += workers - replicas > 1 ? PassShape.computeWeights(table, train) / workers : 0;
         if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
             // the CPU decoder's own copy
-            apart += PassShape.computeWeights(table, train);
+            apart += PassShape.computeWeights(table.base(), train);
         }
         boolean host = train.device() == TrainSpec.Device.CPU;
         long activations = host

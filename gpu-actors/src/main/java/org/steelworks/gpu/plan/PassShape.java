@@ -43,9 +43,9 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
         return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, compares, 0);
     }
 
-    /** Bytes of the weights that the run began with, as a pass reads them. */
+    /** Bytes of the weights that the run began with, as a pass reads them: the reference, or LoRA's frozen base. */
     long reference(ParameterTable table, TrainSpec train) {
-        return compares ? computeWeights(table, train) : 0;
+        return compares || table.spec().hasLora() ? computeWeights(table.base(), train) : 0;
     }
 
     /** Bytes of all weights as a pass reads them. */

@@ -11,6 +11,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -40,6 +41,7 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
     static final int VOCABULARY = 200;
 
     private static final int WIDTH = 64;
+    private static final int LORA_RANK = 8;
     /** Large enough that attention is far from uniform, and that its errors show in the gradients. */
     private static final double INITIALIZER_RANGE = 0.1;
     /** Cuts the embedding and the head into three blocks, as happens to those above 2 GiB. */
@@ -85,6 +87,14 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
                 .layers(1)
                 .maxPositions(LENGTH)
                 .window(0)
+                .lora(
+                        model.hasLora()
+                                ? new LoraSpec(
+                                                LORA_RANK,
+                                                LORA_RANK,
+                                                model.lora().targets())
+                                        .inEveryLayer()
+                                : null)
                 .initializerRange(INITIALIZER_RANGE)
                 .heads(kvHeads * Math.min(2, attention.heads() / attention.kvHeads()), kvHeads)
                 .feedForward(new FeedForwardSpec(
@@ -120,6 +130,7 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
                         .headSize(128)
                         .qkNorm(true)
                         .build()));
+        models.put("llama, LoRA", ParameterTable.of(llama.withLora(LoraSpec.onAll(llama, LORA_RANK, LORA_RANK))));
         for (FeedForwardKind kind : FeedForwardKind.values()) {
             for (MlpKind mlp : MlpKind.values()) {
                 FeedForwardSpec steel =

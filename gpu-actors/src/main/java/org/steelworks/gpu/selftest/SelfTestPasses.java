@@ -54,11 +54,27 @@ final class SelfTestPasses {
     /** Gradients, losses and logits by name. */
     static Map<String, float[]> compute(KernelLibrary library, SelfTestCase test) {
         try (SteelDecoder decoder = new SteelDecoder(library, test.table(), test.precision(), test.arithmetic());
-                DeviceVectors weights = decoder.bind(weights(test.table()))) {
-            SelfTestPasses passes = new SelfTestPasses(decoder, weights);
+                DeviceVectors base = decoder.bind(weights(test.table().base()));
+                DeviceVectors adapter = test.table().spec().hasLora() ? decoder.bind(adapter(test.table())) : null) {
+            if (adapter != null) {
+                adapter.adapt(base);
+            }
+            SelfTestPasses passes = new SelfTestPasses(decoder, adapter == null ? base : adapter);
             test.passes().stream().sorted().forEach(passes::run);
             return passes.results;
         }
+    }
+
+    /** B is random too, because A has no gradient while B is zero. */
+    private static FlatVectors adapter(ParameterTable table) {
+        FlatVectors adapter = FlatVectors.zeros(table);
+        Random random = new Random(SEED);
+        for (ByteBuffer vector : adapter.buffers()) {
+            while (vector.hasRemaining()) {
+                vector.putFloat((float) (table.spec().initializerRange() * random.nextGaussian()));
+            }
+        }
+        return adapter;
     }
 
     /** The slots of softmoe_v2 are sums of tokens, not means. A small gain keeps its experts from magnifying rounding errors. */

@@ -24,4 +24,9 @@ public interface StateSource {
     default String beginning() throws IOException {
         return "";
     }
+
+    /** For a run with an adapter: the source whose initial weights are those of the frozen base model. */
+    default StateSource frozen() throws IOException {
+        throw new IOException("the run has no base model");
+    }
 }

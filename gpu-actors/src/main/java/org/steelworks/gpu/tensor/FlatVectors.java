@@ -61,15 +61,16 @@ public final class FlatVectors {
     }
 
     /**
-     * Vectors of the same types over memory that is filled already.
+     * Vectors over memory that is filled already; see {@link #zeros(ParameterTable, DType)}.
      *
      * @param buffers one per vector, from a {@link BufferSource}, of its exact length
      */
-    public static FlatVectors like(FlatVectors other, List<ByteBuffer> buffers) {
-        return new FlatVectors(other.table, List.copyOf(buffers), other.matrices);
+    public static FlatVectors filled(ParameterTable table, DType matrices, List<ByteBuffer> buffers) {
+        return new FlatVectors(table, List.copyOf(buffers), matrices);
     }
 
-    private static DType type(FlatVector vector, DType matrices) {
+    /** The element type of a vector, given that of the matrices. */
+    public static DType type(FlatVector vector, DType matrices) {
         return vector.kind() == VectorKind.MATMUL ? matrices : DType.F32;
     }
 

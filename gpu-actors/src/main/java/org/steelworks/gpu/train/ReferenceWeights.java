@@ -9,6 +9,8 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
@@ -21,19 +23,20 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
  * Compute weights of the model that a run began with, which never change: one memory for all workers of a machine where there is room.
- * Device thread only.
+ * They are the reference of DPO and GRPO, and the frozen base of LoRA. Device thread only.
  */
 final class ReferenceWeights implements AutoCloseable {
     private final SteelDecoder decoder;
-    private final FlatVectors like;
+    private final ParameterTable table;
+    private final DType matrices;
     private final BufferSource memory;
     private final List<CommonBuffer> buffers = new ArrayList<>();
     private DeviceVectors device;
 
-    /** @param like compute weights of the same model, whose types these have, too */
-    ReferenceWeights(SteelDecoder decoder, FlatVectors like, BufferSource memory) {
+    ReferenceWeights(SteelDecoder decoder, TrainSpec.Precision precision, BufferSource memory) {
         this.decoder = decoder;
-        this.like = like;
+        this.table = decoder.table().base();
+        this.matrices = precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32;
         this.memory = memory;
     }
 
@@ -43,14 +46,16 @@ final class ReferenceWeights implements AutoCloseable {
     }
 
     /** Reads them, the first time. */
-    void load(StateSource source, BucketPlan plan) throws IOException {
+    void load(StateSource ofRun) throws IOException {
         if (device != null) {
             return;
         }
+        StateSource source = decoder.table().spec().hasLora() ? ofRun.frozen() : ofRun;
+        BucketPlan plan = BucketPlan.of(table);
         String beginning = source.beginning();
-        for (FlatVector vector : like.table().vectors()) {
+        for (FlatVector vector : table.vectors()) {
             int number = vector.ordinal();
-            DType type = like.dtype(number);
+            DType type = FlatVectors.type(vector, matrices);
             long bytes = vector.length() * type.bytes();
             CommonBuffer.Filler filler = into -> {
                 for (Bucket bucket : plan.buckets()) {
@@ -67,8 +72,8 @@ final class ReferenceWeights implements AutoCloseable {
                                     bytes,
                                     filler));
         }
-        DeviceVectors loaded = decoder.mirror(
-                FlatVectors.like(like, buffers.stream().map(CommonBuffer::bytes).toList()));
+        DeviceVectors loaded = decoder.mirror(FlatVectors.filled(
+                table, matrices, buffers.stream().map(CommonBuffer::bytes).toList()));
         loaded.load();
         device = loaded;
     }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -27,6 +28,7 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.RolloutRule;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.vector.KernelChoice;
+import org.steelworks.gpu.vector.PackedAdapter;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
@@ -72,7 +74,7 @@ final class Rollouts implements AutoCloseable {
         for (int first = 0; first < groups.size(); first += together) {
             List<Group> some = groups.subList(first, Math.min(groups.size(), first + together));
             if (RolloutRule.usesCpuDecoder(setup.model(), setup.train()) && KernelChoice.hasFma()) {
-                answers.addAll(inBatch(new VectorDecoder(model(weights.host()), 0), some, ends, cancelled));
+                answers.addAll(inBatch(new VectorDecoder(model(weights), 0), some, ends, cancelled));
                 continue;
             }
             try (RolloutBatch batch = new RolloutBatch(decoder, weights, settings.newTokens(), ends, cancelled)) {
@@ -83,23 +85,39 @@ final class Rollouts implements AutoCloseable {
     }
 
     /** Packs the weights if they have changed. They also arrive from other workers, so only their digest tells. */
-    private VectorModel model(FlatVectors weights) {
+    private VectorModel model(DeviceVectors weights) {
         DigestStream stream = new DigestStream();
-        weights.buffers().forEach(stream::put);
-        if (packed == null) {
-            packed = new PackedWeights(weights.table(), false);
-            model = new VectorModel(packed, threads);
-        }
+        weights.host().buffers().forEach(stream::put);
         if (!stream.digest().equals(packedDigest)) {
             packedDigest = null;
             try {
-                packed.fill(PackedWeights.Source.of(weights));
+                pack(weights);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
             packedDigest = stream.digest();
         }
         return model;
+    }
+
+    /** A frozen base is packed only once. */
+    private void pack(DeviceVectors weights) throws IOException {
+        FlatVectors base = weights.base().host();
+        if (packed == null) {
+            PackedWeights first = new PackedWeights(base.table(), false);
+            first.fill(PackedWeights.Source.of(base));
+            packed = first;
+        } else if (!weights.isAdapter()) {
+            packed.fill(PackedWeights.Source.of(base));
+        }
+        if (weights.isAdapter()) {
+            LoraAdapter adapter =
+                    LoraAdapter.read(weights.host().table(), PackedWeights.Source.of(weights.host())::read);
+            close();
+            model = new VectorModel(packed, PackedAdapter.of(adapter), threads);
+        } else if (model == null) {
+            model = new VectorModel(packed, threads);
+        }
     }
 
     private List<List<Answer>> inBatch(

@@ -73,8 +73,8 @@ public final class RunDevice implements AutoCloseable {
     private final int validationSequences;
     /** Whether samples are rows of marked tokens. */
     private final boolean rows;
-    /** The weights that the run began with, where each step compares with theirs; else null. */
-    private ReferenceWeights reference;
+    /** The weights that the run began with, where each step compares with them or adapts them; else null. */
+    private final ReferenceWeights reference;
     /** Where the run learns from pairs; else null. */
     private DpoWork pairs;
 
@@ -145,7 +145,8 @@ public final class RunDevice implements AutoCloseable {
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.mirror(memory.computeWeights());
         this.judge = judge;
-        this.leaves = new LeafComputation(decoder, weights, roots, setup, work(setup, gradients));
+        this.reference = setup.needsStart() ? new ReferenceWeights(decoder, precision, gradients) : null;
+        this.leaves = new LeafComputation(decoder, weights, roots, setup, work(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
         this.decay = DecayPlan.of(
@@ -187,13 +188,11 @@ public final class RunDevice implements AutoCloseable {
         return new Fingerprint(items);
     }
 
-    private LeafWork work(RunSetup setup, BufferSource common) {
+    private LeafWork work(RunSetup setup) {
         if (setup.objective() == null || setup.objective().kind() == RunKind.SFT) {
             return new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
         }
-        this.reference =
-                setup.objective().needsStart() ? new ReferenceWeights(decoder, memory.computeWeights(), common) : null;
-        Supplier<DeviceVectors> start = reference == null ? null : reference::weights;
+        Supplier<DeviceVectors> start = setup.objective().needsStart() ? reference::weights : null;
         if (setup.objective().dpo() != null) {
             this.pairs = new DpoWork(decoder, setup, start);
             return pairs;
@@ -274,7 +273,10 @@ public final class RunDevice implements AutoCloseable {
     private void loadReference() {
         if (reference != null) {
             try {
-                reference.load(source, memory.buckets());
+                reference.load(source);
+                if (weights.isAdapter()) {
+                    weights.adapt(reference.weights());
+                }
             } catch (IOException e) {
                 throw new UncheckedIOException("the run's initial model cannot be read: " + e.getMessage(), e);
             }

@@ -111,12 +111,19 @@ final class PackedMatrix {
 
     /** Does one task of {@code y = x W^T}. A row of {@code y} has {@link #padded} outputs. */
     void multiply(int task, float[] x, int xStride, int rows, float[] y) {
+        multiply(task, x, xStride, rows, y, false);
+    }
+
+    /** @param adding whether the product is added to {@code y}, which int8 does not allow */
+    void multiply(int task, float[] x, int xStride, int rows, float[] y, boolean adding) {
         Kernels kernels = KernelChoice.now(format);
         int stride = panels.length * Kernels.PANEL;
         if (rows == 1) {
             int first = 2 * task;
             int second = Math.min(first + 1, panels.length - 1);
-            Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
+            if (!adding) {
+                Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
+            }
             kernels.pair(
                     panels[first], panels[second], 0, inputs, x, 0, y, first * Kernels.PANEL, second * Kernels.PANEL);
             applyScales(y, 0, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
@@ -126,7 +133,7 @@ final class PackedMatrix {
         int output = task / blocks * Kernels.PANEL;
         int from = task % blocks * BLOCK_ROWS;
         int to = Math.min(rows, from + BLOCK_ROWS);
-        for (int row = from; row < to; row++) {
+        for (int row = from; !adding && row < to; row++) {
             Arrays.fill(y, row * stride + output, row * stride + output + Kernels.PANEL, 0);
         }
         kernels.multiply(

@@ -2,7 +2,9 @@ package org.steelworks.gpu.vector;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
@@ -23,8 +25,15 @@ public final class VectorModel implements AutoCloseable {
     /** New tokens of a sequence. A pass has at most one part of each sequence. */
     public record Part(PagedCache cache, int[] ids) {}
 
-    /** A matrix, and where its product goes. */
-    private record Linear(PackedMatrix weight, float[] bias, Activations out) {}
+    /**
+     * A matrix, and where its product goes.
+     *
+     * @param adapter null where it has none
+     */
+    private record Linear(PackedMatrix weight, float[] bias, Activations out, PackedAdapter.LowRank adapter) {}
+
+    /** One product of a parallel step. */
+    private record Product(PackedMatrix weight, Activations in, Activations out) {}
 
     private record Layer(
             float[] inputGain,
@@ -59,7 +68,17 @@ public final class VectorModel implements AutoCloseable {
     /** Cosines, then sines. */
     private final Activations rotation;
 
+    /** The products with an adapter's A, by where the linear layer's result goes. */
+    private final Map<Activations, Activations> lowRank = new IdentityHashMap<>();
+
+    private final PackedAdapter adapter;
+
     public VectorModel(PackedWeights weights, int threads) {
+        this(weights, PackedAdapter.NONE, threads);
+    }
+
+    public VectorModel(PackedWeights weights, PackedAdapter adapter, int threads) {
+        this.adapter = adapter;
         this.spec = weights.spec();
         this.weights = weights;
         this.frequencies = RotaryFrequencies.of(spec.rope(), spec.attention().headSize());
@@ -99,7 +118,7 @@ public final class VectorModel implements AutoCloseable {
     }
 
     private Linear linear(String name, Activations out) {
-        return new Linear(weights.matrix(name + ".weight"), weights.vector(name + ".bias"), out);
+        return new Linear(weights.matrix(name + ".weight"), weights.vector(name + ".bias"), out, adapter.of(name));
     }
 
     public ModelSpec spec() {
@@ -248,17 +267,37 @@ public final class VectorModel implements AutoCloseable {
                 hidden.values, row * hidden.stride, gain, spec.rmsNormEps(), normed.values, toRow * normed.stride);
     }
 
-    /** Products of one input, without their biases. */
-    private void multiply(Activations x, int rows, List<Linear> products) {
+    /** Products of one input, without their biases. An adapter's B continues the chains of its frozen matrix. */
+    private void multiply(Activations x, int rows, List<Linear> linears) {
+        List<Product> first = new ArrayList<>();
+        List<Product> second = new ArrayList<>();
+        for (Linear linear : linears) {
+            first.add(new Product(linear.weight, x, linear.out));
+            if (linear.adapter != null) {
+                Activations low =
+                        lowRank.computeIfAbsent(linear.out, out -> new Activations(linear.adapter.a().outputs));
+                low.reserve(rows);
+                first.add(new Product(linear.adapter.a(), x, low));
+                second.add(new Product(linear.adapter.b(), low, linear.out));
+            }
+        }
+        run(first, rows, false);
+        if (!second.isEmpty()) {
+            run(second, rows, true);
+        }
+    }
+
+    private void run(List<Product> products, int rows, boolean adding) {
         int count = 0;
-        for (Linear product : products) {
+        for (Product product : products) {
             count += product.weight.tasks(rows);
         }
         threads.run(count, (index, thread) -> {
             int task = index;
-            for (Linear product : products) {
+            for (Product product : products) {
                 if (task < product.weight.tasks(rows)) {
-                    product.weight.multiply(task, x.values, x.stride, rows, product.out.values);
+                    product.weight.multiply(
+                            task, product.in.values, product.in.stride, rows, product.out.values, adding);
                     return;
                 }
                 task -= product.weight.tasks(rows);

@@ -20,4 +20,9 @@ record CountedSource(StateSource source) implements StateSource {
     public String beginning() throws IOException {
         return source.beginning();
     }
+
+    @Override
+    public StateSource frozen() throws IOException {
+        return new CountedSource(source.frozen());
+    }
 }

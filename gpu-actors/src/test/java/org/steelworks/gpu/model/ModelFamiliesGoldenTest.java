@@ -7,19 +7,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.model.Parameter;
-import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
@@ -29,6 +26,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -68,12 +66,6 @@ class ModelFamiliesGoldenTest {
         });
     }
 
-    private static long crc(String text) {
-        CRC32 crc = new CRC32();
-        crc.update(text.getBytes(StandardCharsets.UTF_8));
-        return crc.getValue();
-    }
-
     private static float[] floats(ByteBuffer bytes) {
         float[] values = new float[bytes.remaining() / Float.BYTES];
         bytes.asFloatBuffer().get(values);
@@ -103,13 +95,13 @@ class ModelFamiliesGoldenTest {
             this.bound = golden.get("error").get(precision.key()).asDouble()
                     * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
             String names = byName.stream().map(Parameter::name).collect(Collectors.joining(" "));
-            assertThat(crc(names))
+            assertThat(TinyModels.crc(names))
                     .as("%s has the parameters %s", name, names)
                     .isEqualTo(golden.get("parameters").asLong());
         }
 
         void check(KernelLibrary library) {
-            FlatVectors weights = weights();
+            FlatVectors weights = TinyModels.fromNames(table);
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
                     DeviceVectors bound = decoder.bind(weights)) {
                 ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
@@ -126,22 +118,6 @@ class ModelFamiliesGoldenTest {
                         .as("%s: recomputed gradient", name)
                         .isEqualTo(plain.buffers());
             }
-        }
-
-        /** As {@code weights} in the script. */
-        private FlatVectors weights() {
-            FlatVectors weights = FlatVectors.zeros(table);
-            int state = 0;
-            for (ParameterPiece piece : table.pieces()) {
-                state = piece.first() == 0 ? (int) crc(piece.parameter().name()) : state;
-                float mean = piece.parameter().name().endsWith("norm.weight") ? 1 : 0;
-                FloatBuffer values = weights.bytes(piece).asFloatBuffer();
-                while (values.hasRemaining()) {
-                    state = state * 1664525 + 1013904223;
-                    values.put((state >>> 16) * 0x1p-17f - 0.25f + mean);
-                }
-            }
-            return weights;
         }
 
         private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recompute) {

@@ -22,23 +22,25 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
-import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.HeldWeights;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.state.StateSource;
-import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /** A run whose device has memory of its own, on the processor's kernels: the copies must not change a bit. */
 class ApartDeviceTest {
     private static final int LENGTH = 12;
     private static final int STEPS = 3;
+
+    /** After the name of a variant, it adds an adapter. */
+    static final String LORA = "+lora";
     /** No power of two, so that sums wait on several levels of the tree. */
     private static final int LEAVES = 5;
 
@@ -46,7 +48,13 @@ class ApartDeviceTest {
     private static final int ACCUMULATE = 2;
 
     static Stream<Arguments> runs() {
-        return Stream.of("raw_raw_gqa2", "softmoe_v1_raw", "softmoe_v2_raw_slots2", "softmoe_v3_senet", "tied")
+        return Stream.of(
+                        "raw_raw_gqa2",
+                        "softmoe_v1_raw",
+                        "softmoe_v2_raw_slots2",
+                        "softmoe_v3_senet",
+                        "tied",
+                        "raw_raw_gqa2" + LORA)
                 .flatMap(variant ->
                         Stream.of(TrainSpec.Precision.values()).map(precision -> Arguments.of(variant, precision)));
     }
@@ -69,7 +77,8 @@ class ApartDeviceTest {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
         OnDevice.run(host -> {
             try (KernelLibrary apart = KernelLibrary.open(Placement.HOST_APART);
-                    RunDevice device = new RunDevice(host, apart, setup, initial(setup), BufferSource.PRIVATE, null)) {
+                    RunDevice device =
+                            new RunDevice(host, apart, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
                 Set<Long> addresses = new HashSet<>();
                 for (int step = 1; step <= 6; step++) {
                     device.compute(
@@ -106,7 +115,8 @@ class ApartDeviceTest {
             throws IOException, InterruptedException {
         long open = compute.memory().openTensors();
         List<Object> told = new ArrayList<>();
-        try (RunDevice device = new RunDevice(host, compute, setup, initial(setup), BufferSource.PRIVATE, null)) {
+        try (RunDevice device =
+                new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
@@ -131,7 +141,8 @@ class ApartDeviceTest {
     /** Every section of every root at the moment it is reported, of two steps with different ranges. */
     private static List<Object> roots(KernelLibrary host, KernelLibrary compute, RunSetup setup) throws IOException {
         List<Object> told = new ArrayList<>();
-        try (RunDevice device = new RunDevice(host, compute, setup, initial(setup), BufferSource.PRIVATE, null)) {
+        try (RunDevice device =
+                new RunDevice(host, compute, setup, HeldWeights.of(setup), BufferSource.PRIVATE, null)) {
             List<List<Bucket>> sections =
                     device.memory().buckets().bySection(device.memory().table());
             for (Bucket bucket : device.memory().buckets().buckets()) {
@@ -165,16 +176,13 @@ class ApartDeviceTest {
                 .toArray();
     }
 
-    private static StateSource initial(RunSetup setup) {
-        FlatVectors weights = FlatVectors.initial(
-                ParameterTable.of(setup.model()), setup.train().seed());
-        return (Base base, Bucket bucket, ByteBuffer into, ByteBuffer moment, ByteBuffer square) ->
-                into.duplicate().put(weights.bytes(bucket));
-    }
-
     static RunSetup setup(String variant, TrainSpec.Precision precision) {
-        ModelSpec model =
-                variant.equals("tied") ? TinyModels.tied(GoldenFiles.spec("raw_raw_gqa2")) : GoldenFiles.spec(variant);
+        ModelSpec model = variant.equals("tied")
+                ? TinyModels.tied(GoldenFiles.spec("raw_raw_gqa2"))
+                : GoldenFiles.spec(variant.replace(LORA, ""));
+        if (variant.endsWith(LORA)) {
+            model = model.withLora(LoraSpec.onAll(model, 3, 6));
+        }
         TrainSpec train = new TrainSpec(
                 STEPS,
                 LEAVES * MICRO_BATCH * ACCUMULATE,

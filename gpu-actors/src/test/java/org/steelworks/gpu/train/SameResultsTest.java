@@ -77,6 +77,13 @@ class SameResultsTest {
         });
     }
 
+    @Test
+    void shouldNameEveryKernelThatLoraUses() {
+        RunSetup setup = ApartDeviceTest.setup("raw_raw_gqa2" + ApartDeviceTest.LORA, TrainSpec.Precision.BF16_MIXED);
+        OnDevice.run(library ->
+                assertThat(train(named(setup), setup)).isEqualTo(ApartDeviceTest.train(library, library, setup)));
+    }
+
     /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
     @Test
     void shouldFineTuneWithTheBitsOfTheKeptText() {

@@ -43,6 +43,7 @@ import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.gpu.fixture.HeldWeights;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
@@ -106,12 +107,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
         this.driver = MediaDriverOwner.start(aeron, "test", 64 << 20);
-        this.feed = new TokenFeed(
-                aeron,
-                driver.driverFolder(),
-                inbox(0),
-                setup.train().leafSequences() * (setup.sequenceLength() + 1),
-                setup.model().vocabSize());
+        this.feed = new TokenFeed(aeron, driver.driverFolder(), inbox(0), setup);
         int[] elements = BucketPlan.of(ParameterTable.of(setup.model())).buckets().stream()
                 .mapToInt(Bucket::length)
                 .toArray();
@@ -372,11 +368,14 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
         @Override
         public RewardFunction judge(RunSetup setup) {
-            return null;
+            return new TestSamples.OddTokens();
         }
 
         @Override
         public StateSource source(RunSetup of) {
+            if (of.model().hasLora()) {
+                return HeldWeights.of(of);
+            }
             ParameterTable table = ParameterTable.of(of.model());
             return (base, bucket, weights, moment, square) -> {
                 for (Parameter parameter : table.parameters()) {

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,13 +21,13 @@ import org.steelworks.core.aeron.SendListener;
 import org.steelworks.core.frame.CreditFrame;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
+import org.steelworks.core.protocol.RunSetup;
 
 /** Answers credits with tokens that are a function of step, leaf and position. */
 final class TokenFeed implements AutoCloseable {
     private record Request(FrameKey key, CreditFrame credit) {}
 
-    private final int leafTokens;
-    private final int vocabulary;
+    private final RunSetup setup;
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final List<Request> requests = new ArrayList<>();
     private final DataPlane plane;
@@ -34,9 +35,8 @@ final class TokenFeed implements AutoCloseable {
     private List<PeerId> peers = List.of();
     private volatile boolean running = true;
 
-    TokenFeed(AeronSettings settings, Path driver, Endpoint inbox, int leafTokens, int vocabulary) {
-        this.leafTokens = leafTokens;
-        this.vocabulary = vocabulary;
+    TokenFeed(AeronSettings settings, Path driver, Endpoint inbox, RunSetup setup) {
+        this.setup = setup;
         this.plane = DataPlane.open(new DataPlaneContext(
                 settings,
                 driver,
@@ -85,12 +85,10 @@ final class TokenFeed implements AutoCloseable {
             for (int leaf = request.credit.leaves().from();
                     leaf < request.credit.leaves().to();
                     leaf++) {
-                ByteBuffer tokens =
-                        ByteBuffer.allocateDirect(leafTokens * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-                for (int i = 0; i < leafTokens; i++) {
-                    long mixed = (step * 31 + leaf) * 1_000_003L + i * 7919L;
-                    tokens.putInt((int) Math.floorMod(mixed ^ (mixed >>> 7), vocabulary));
-                }
+                int[] samples = TestSamples.of(setup, step, leaf);
+                ByteBuffer tokens = ByteBuffer.allocateDirect(samples.length * Integer.BYTES)
+                        .order(ByteOrder.LITTLE_ENDIAN);
+                Arrays.stream(samples).forEach(tokens::putInt);
                 FrameKey key =
                         FrameKey.block(request.key.runTag(), request.key.generation(), step, FrameKey.NONE, leaf);
                 plane.send(peers.get(request.key.sender()), key, tokens, 0, tokens.capacity(), SendListener.NONE);

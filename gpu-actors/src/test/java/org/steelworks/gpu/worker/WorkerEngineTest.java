@@ -1,6 +1,7 @@
 package org.steelworks.gpu.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,16 +15,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.example.PairSample;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.gpu.model.MicroBatch;
 
 /** The bits promise with real kernels, real Aeron and the real state machines, in one JVM. */
 @Timeout(300)
@@ -103,6 +109,84 @@ class WorkerEngineTest {
             assertThat(run.events)
                     .anyMatch(event -> event.contains("the new workers have received the training state"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PRETRAIN, BF16_MIXED", "SFT, FP32", "DPO, FP32", "GRPO, FP32"})
+    void shouldTrainAnAdapterToTheSameBitsWithAnyWorkersAndKills(RunKind kind, TrainSpec.Precision precision)
+            throws Exception {
+        RunSetup setup = withLora(kind, precision);
+        Result one = run(setup, 1, ClusterSpec.ALL);
+        assertThat(one.decisions).hasSize(STEPS).allMatch(step -> step.apply() && step.gradNorm() > 0);
+        if (kind == RunKind.DPO) {
+            assertThat(one.decisions.get(0).loss())
+                    .as("the base is the reference")
+                    .isCloseTo(Math.log(2), within(1e-15));
+        }
+        assertThat(run(setup, 2, 1)).isEqualTo(one);
+        try (LocalRun run = new LocalRun(setup, 3, 2)) {
+            run.runUntil(5);
+            run.kill(1, 1);
+            run.runUntil(9);
+            run.start(1, 2);
+            run.runToEnd();
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(one);
+        }
+    }
+
+    private static RunSetup withLora(RunKind kind, TrainSpec.Precision precision) {
+        RunSetup plain = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.TOKEN);
+        TrainSpec text = plain.train();
+        TrainSpec train = new TrainSpec(
+                STEPS,
+                3,
+                1,
+                1,
+                text.optimizer(),
+                text.schedule(),
+                precision,
+                text.seed(),
+                MicroBatch.NOT_LEARNT,
+                text.loss(),
+                text.nonFinite(),
+                0,
+                0,
+                0,
+                text.device());
+        int length = plain.sequenceLength();
+        ObjectiveSpec objective =
+                switch (kind) {
+                    case SFT -> new ObjectiveSpec(kind, length, null, null);
+                    case DPO ->
+                        new ObjectiveSpec(
+                                kind,
+                                PairSample.length(length),
+                                new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false),
+                                null);
+                    case GRPO ->
+                        new ObjectiveSpec(
+                                kind,
+                                length,
+                                null,
+                                new ObjectiveSpec.Grpo(
+                                        4,
+                                        TestSamples.PROMPT,
+                                        6,
+                                        1,
+                                        1,
+                                        0.2,
+                                        0.05,
+                                        0,
+                                        true,
+                                        ObjectiveSpec.Mean.TOKEN,
+                                        "",
+                                        List.of(),
+                                        false,
+                                        false));
+                    default -> null;
+                };
+        ModelSpec model = plain.model().withLora(LoraSpec.onAll(plain.model(), 2, 4));
+        return new RunSetup(plain.run(), model, train, length, "", "", 1000, 0, objective);
     }
 
     /** Four workers of one machine read weights in shared memory, and a fifth on another machine gets them over TCP. */

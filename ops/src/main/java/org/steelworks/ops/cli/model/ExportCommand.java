@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.gguf.GgufType;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
@@ -87,6 +88,12 @@ public final class ExportCommand implements Callable<Integer> {
             description = "Model name in the model card or GGUF file (default: the name of D).")
     private String name;
 
+    @Option(
+            names = "--adapter",
+            description =
+                    "Write only the adapter of a LoRA run, in PEFT's format. Without this, it is merged into the model.")
+    private boolean adapter;
+
     @Override
     public Integer call() throws IOException {
         if (format.equals("gguf")) {
@@ -103,8 +110,10 @@ public final class ExportCommand implements Callable<Integer> {
             ModelCard card = ExportDetails.card(title, model, checkpoint, scoreFolders());
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
-            ModelExport.Report report =
-                    new ModelExport(settings, usage(model, words)).export(model.spec(), model.source(), out);
+            ModelExport export = new ModelExport(settings, usage(model, words));
+            ModelExport.Report report = adapter
+                    ? export.exportAdapter(adapterOf(model), out)
+                    : export.export(model.spec(), model.source(), out);
             spec.commandLine()
                     .getErr()
                     .println("wrote " + report.parameters() + " parameters in "
@@ -124,6 +133,9 @@ public final class ExportCommand implements Callable<Integer> {
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
                         "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16 or q8_0"));
+        if (adapter) {
+            throw new CommandFailure(CommandFailure.USAGE, "a GGUF file holds the merged model: leave out --adapter");
+        }
         if (!scores.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
         }
@@ -149,6 +161,15 @@ public final class ExportCommand implements Callable<Integer> {
         }
         Optional<Path> folder = model.huggingFace().filter(ModelUsage::hasGeneration);
         return folder.isEmpty() ? ModelUsage.PRETRAINED : new ModelUsage(null, ModelUsage.generationOf(folder.get()));
+    }
+
+    private AdaptedModel adapterOf(ModelFolder model) {
+        if (model.source() instanceof AdaptedModel adapted && adapted.lora().isPresent()) {
+            return adapted;
+        }
+        throw new CommandFailure(
+                CommandFailure.USAGE,
+                checkpoint + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
     }
 
     private List<Path> scoreFolders() {

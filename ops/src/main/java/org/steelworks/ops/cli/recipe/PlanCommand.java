@@ -165,8 +165,10 @@ public final class PlanCommand implements Callable<Integer> {
         List<String> misfits = new ArrayList<>();
         JsonNode memory = plan.path("memory_per_worker");
         // workers of a machine have the reference in common
-        long needed =
-                memory.path("total").asLong() * here - memory.path("reference").asLong() * (here - 1);
+        long needed = memory.path("total").asLong() * here
+                - (memory.path("reference").asLong()
+                                + memory.path("frozen_weights").asLong())
+                        * (here - 1);
         long available = MachineFacts.read().memoryBytes();
         // a machine that lacks the recipe's device is not the one that will train
         if (needed > available && plan.has("pace")) {
@@ -212,7 +214,10 @@ public final class PlanCommand implements Callable<Integer> {
                         run.model().spec().vocabSize(), run.train().device()),
                 !DeviceFacts.multipliesBfloat16(Placement.of(run.train().device())));
         ObjectNode plan = JsonNodeFactory.instance.objectNode();
-        plan.put("parameters", table.elements());
+        plan.put("parameters", table.base().elements());
+        if (table.spec().hasLora()) {
+            plan.put("trained_parameters", table.elements());
+        }
         plan.put("buckets", BucketPlan.of(table).buckets().size());
         plan.put("workers", workers).put("replicas", replicas).put("leaves", train.leaves());
         int rows = run.objective() == null ? 1 : run.objective().rows();
@@ -230,7 +235,7 @@ public final class PlanCommand implements Callable<Integer> {
                 .put("gradients", memory.gradients())
                 .put("inbox", memory.inbox());
         if (memory.reference() > 0) {
-            parts.put("reference", memory.reference());
+            parts.put(table.spec().hasLora() ? "frozen_weights" : "reference", memory.reference());
         }
         parts.put("moments", memory.moments())
                 .put("snapshots", memory.snapshots())

@@ -22,7 +22,13 @@ final class PlanText {
         row(
                 out,
                 "parameters",
-                String.format(Locale.ROOT, "%,d", plan.path("parameters").asLong()));
+                String.format(Locale.ROOT, "%,d", plan.path("parameters").asLong())
+                        + (plan.has("trained_parameters")
+                                ? String.format(
+                                        Locale.ROOT,
+                                        " frozen, and %,d in the adapter",
+                                        plan.path("trained_parameters").asLong())
+                                : ""));
         row(out, "tokens", tokens(plan));
         row(
                 out,

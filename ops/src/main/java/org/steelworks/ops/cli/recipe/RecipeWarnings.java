@@ -80,10 +80,14 @@ public final class RecipeWarnings {
     private static void print(Recipe recipe, String prefix, Cpus cpus, PrintWriter err) {
         RunSpec run = recipe.spec();
         TrainSpec train = run.train();
-        long parameters = ParameterTable.of(run.model().spec()).elements();
+        long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
                         warmup(run),
-                        SettingsRule.rate(run.kind(), train.optimizer().lr(), parameters),
+                        SettingsRule.rate(
+                                run.kind(),
+                                train.optimizer().lr(),
+                                parameters,
+                                run.model().spec().hasLora()),
                         SettingsRule.idleCores(train, cpus))
                 .flatMap(Optional::stream)
                 .map(found -> new RecipeProblem(

@@ -111,8 +111,8 @@ public final class RunCopies {
 
     /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
     private static boolean needsStart(RunSetup setup) {
-        return setup.objective() != null
-                && (setup.objective().needsStart() || setup.objective().grpo() != null);
+        return setup.needsStart()
+                || (setup.objective() != null && setup.objective().grpo() != null);
     }
 
     private boolean hasBase(RunSetup setup, Base base) {

@@ -6,10 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.steelworks.checkpoint.format.BaseModel;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.SpecDigest;
 import org.steelworks.data.feed.ShardRequest;
@@ -37,6 +40,9 @@ public final class RunDataState {
     private final String recipeDigest;
     private final String tokenizerDigest;
 
+    /** Null unless the run trains an adapter. */
+    private final BaseModel base;
+
     private RunDataState(RunSpec spec, RunDataFile record, ShardListing listing, String tokenizerDigest)
             throws IOException {
         this.spec = spec;
@@ -48,6 +54,10 @@ public final class RunDataState {
                 validation == null ? 0 : validation.batches(listing.validation().blocks());
         this.tokenizerDigest = tokenizerDigest;
         this.recipeDigest = digest();
+        ModelSource model = spec.model();
+        this.base = model.spec().hasLora()
+                ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
+                : null;
     }
 
     /**
@@ -182,7 +192,8 @@ public final class RunDataState {
                 spec.data().sequenceLength(),
                 spec.checkpoint().keep(),
                 fence,
-                spec.objective());
+                spec.objective(),
+                base);
     }
 
     private String digest() throws IOException {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
@@ -77,7 +78,7 @@ final class EvalFolder {
     }
 
     private static Path model(Path model) throws IOException {
-        return !Files.isDirectory(model) || Files.isRegularFile(model.resolve("config.json"))
+        return !Files.isDirectory(model) || Files.isRegularFile(model.resolve("config.json")) || PeftConfig.isIn(model)
                 ? model
                 : Path.of(CheckpointLocation.find(model).checkpoint().name());
     }

@@ -4,14 +4,13 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -19,9 +18,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
-import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.model.Parameter;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.eval.inference.ModelFolder;
 
@@ -34,7 +34,6 @@ final class ModelScores {
     /** Results lie in OUT/MODEL: so deep below a folder beside OUT. */
     private static final int DEPTH = 3;
 
-    private static final int PIECE_ELEMENTS = 1 << 18;
     private static final int MOST_ENTRIES = 50_000;
     private static final String METRIC = ",none";
     private static final String ERROR = "_stderr";
@@ -48,13 +47,13 @@ final class ModelScores {
             files.addAll(files(folder));
         }
         List<JsonNode> results = new ArrayList<>();
-        String digest = null;
+        List<String> digests = null;
         for (Path file : files) {
             JsonNode read = read(file);
             String arguments = read.path("config").path("model_args").asText();
             if (arguments.contains("weights_digest=")) {
-                digest = digest == null ? digest(model) : digest;
-                if (List.of(arguments.split(",")).contains("weights_digest=" + digest)) {
+                digests = digests == null ? digests(model) : digests;
+                if (!Collections.disjoint(List.of(arguments.split(",")), digests)) {
                     results.add(read);
                 }
             }
@@ -65,18 +64,14 @@ final class ModelScores {
         return newest.values().stream().flatMap(List::stream).toList();
     }
 
-    /** As the evaluation names the weights. */
-    private static String digest(ModelFolder model) throws IOException {
-        DigestStream stream = new DigestStream();
-        ByteBuffer buffer = ByteBuffer.allocate(PIECE_ELEMENTS * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        for (Parameter parameter : ParameterTable.of(model.spec()).parameters()) {
-            for (long first = 0; first < parameter.length(); first += PIECE_ELEMENTS) {
-                buffer.clear().limit((int) Math.min(PIECE_ELEMENTS, parameter.length() - first) * Float.BYTES);
-                model.source().read(parameter, first, buffer);
-                stream.put(buffer.flip());
-            }
+    /** As an evaluation names the weights: all of them, or an adapter with its base where the CPU decoder keeps these apart. */
+    private static List<String> digests(ModelFolder model) throws IOException {
+        List<Digest128> digests =
+                new ArrayList<>(List.of(WeightSource.digest(ParameterTable.of(model.spec()), model.source())));
+        if (model.source() instanceof AdaptedModel adapted) {
+            digests.add(adapted.digest(adapted.base().digest()));
         }
-        return stream.digest().hex();
+        return digests.stream().map(digest -> "weights_digest=" + digest.hex()).toList();
     }
 
     /** By task; of a task with subjects the whole and its groups. */

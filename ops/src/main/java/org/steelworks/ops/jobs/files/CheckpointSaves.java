@@ -104,7 +104,8 @@ final class CheckpointSaves {
                 folder.data().ledger().usedBefore(nextSample).toCanonicalJson(),
                 nextSample,
                 folder.model(),
-                folder.tokenizerDigest());
+                folder.tokenizerDigest(),
+                folder.base());
         keeper.tell(new CheckpointKeeper.Begin(number(), facts, writers(), timed, answers));
     }
 

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.BaseModel;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -25,6 +26,7 @@ import org.steelworks.data.plan.FeedPlan;
  * @param keepCheckpoints newest checkpoints kept
  * @param fence fencing number of the scheduler that started the run
  * @param objective what it makes of its samples; null for plain text
+ * @param base the frozen model of a run that trains an adapter; else null
  */
 public record RunFolder(
         RunId run,
@@ -39,7 +41,8 @@ public record RunFolder(
         int sequenceLength,
         int keepCheckpoints,
         long fence,
-        ObjectiveSpec objective) {
+        ObjectiveSpec objective,
+        BaseModel base) {
     /** Name of the file with the recipe as it was resolved. */
     public static final String RECIPE = "recipe.resolved.yaml";
 

@@ -12,6 +12,11 @@ public final class SettingsRule {
 
     private static final Rates DPO = new Rates("5e-7 to 5e-6", 2e-5, 2e-4);
 
+    /** An adapter starts at zero and has few weights, so published LoRA recipes use about ten times as much. */
+    private static final Rates LORA_SFT = new Rates("1e-4 to 1e-3", 5e-3, 5e-2);
+
+    private static final Rates LORA_DPO = new Rates("5e-6 to 5e-5", 5e-4, 5e-3);
+
     /** Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT and 1e-4 for DPO. */
     private static final long TOY_PARAMETERS = 10_000_000;
 
@@ -59,10 +64,15 @@ public final class SettingsRule {
 
     /** A learning rate that is likely to destroy what the starting model has learnt. */
     public static Optional<Warning> rate(RunKind kind, double lr, long parameters) {
+        return rate(kind, lr, parameters, false);
+    }
+
+    /** @param parameters of the model without its adapter */
+    public static Optional<Warning> rate(RunKind kind, double lr, long parameters, boolean lora) {
         if (kind != RunKind.SFT && kind != RunKind.DPO) {
             return Optional.empty();
         }
-        Rates rates = kind == RunKind.SFT ? SFT : DPO;
+        Rates rates = kind == RunKind.SFT ? (lora ? LORA_SFT : SFT) : (lora ? LORA_DPO : DPO);
         boolean isToy = parameters < TOY_PARAMETERS;
         if (lr <= (isToy ? rates.toyMax() : rates.max())) {
             return Optional.empty();
@@ -72,7 +82,7 @@ public final class SettingsRule {
                 format(
                         "the learning rate %.1e is far above the usual range of %s, %s, so the model may lose what it has"
                                 + " learnt",
-                        lr, kind.name(), rates.usual()),
+                        lr, kind.name() + (lora ? " with LoRA" : ""), rates.usual()),
                 isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
     }
 

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
@@ -14,7 +16,7 @@ import org.steelworks.ops.jobs.files.StartingModel;
 
 /** The weights that a fine-tuning run begins with. Blocks on the disk. */
 final class TuningStart {
-    private static final String FOLDER = "start";
+    private static final String FOLDER = AdaptedModel.START;
     private static final String CONFIG = "config.json";
 
     private TuningStart() {}
@@ -31,6 +33,7 @@ final class TuningStart {
         Path tokenizer = start.tokenizer();
         ModelUsage usage = rollouts == null ? ModelUsage.PRETRAINED : rollouts.usage(tokenizer);
         if (Files.isRegularFile(init.resolve(CONFIG))
+                && !PeftConfig.isIn(init)
                 && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
             return init;
         }

@@ -9,6 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 
@@ -27,7 +28,7 @@ final class CachedRepository {
     private final Path root;
 
     CachedRepository(Path cache, HubName name) {
-        this.root = cache.resolve("models--" + name.repository().replace("/", "--"));
+        this.root = HubCache.repository(cache, name);
     }
 
     Path snapshot(HubName pinned) {
@@ -61,18 +62,11 @@ final class CachedRepository {
 
     /** The commit that a name stood for when the hub was last asked. */
     Optional<HubName> pinned(HubName name) {
-        if (name.pinned()) {
-            return Optional.of(name);
-        }
-        try {
-            return Optional.of(name.at(Files.readString(ref(name)).strip())).filter(HubName::pinned);
-        } catch (IOException e) {
-            return Optional.empty();
-        }
+        return HubCache.pinned(root, name);
     }
 
     private Path ref(HubName name) {
-        return root.resolve("refs").resolve(name.revisionOrMain());
+        return HubCache.ref(root, name);
     }
 
     /** Records the commit that a name stands for. */

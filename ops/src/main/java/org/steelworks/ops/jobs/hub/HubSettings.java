@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 
@@ -35,10 +35,7 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
 
     /** The value of the first of these variables that is not blank. */
     Optional<String> first(String... names) {
-        return Stream.of(names)
-                .map(name -> environment.getOrDefault(name, "").strip())
-                .filter(value -> !value.isEmpty())
-                .findFirst();
+        return new HubCache(environment).first(names);
     }
 
     /** The same settings without an access token. */
@@ -61,30 +58,13 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     }
 
     private Path tokenFile() {
-        return path("HF_TOKEN_PATH").orElseGet(() -> home().resolve("token"));
+        HubCache cache = new HubCache(environment);
+        return cache.path("HF_TOKEN_PATH").orElseGet(() -> cache.home().resolve("token"));
     }
 
     /** The folder of downloaded models. */
     public Path cache() {
-        return path("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE").orElseGet(() -> home().resolve("hub"));
-    }
-
-    private Path home() {
-        return path("HF_HOME").orElseGet(() -> path("XDG_CACHE_HOME")
-                .orElseGet(() -> expanded("~/.cache"))
-                .resolve("huggingface"));
-    }
-
-    private Optional<Path> path(String... names) {
-        return first(names).map(this::expanded);
-    }
-
-    private Path expanded(String path) {
-        String user = first("HOME").orElseGet(() -> System.getProperty("user.home"));
-        boolean inHome = path.equals("~") || path.startsWith("~/");
-        return Path.of(inHome ? user + path.substring(1) : path)
-                .toAbsolutePath()
-                .normalize();
+        return new HubCache(environment).folder();
     }
 
     boolean offline() {

@@ -73,7 +73,7 @@ final class GenerationProbe {
 
     /** Of one more token of each answer, half way through an answer. */
     private static double token(KernelLibrary library, RunSpec run, int layers, int vocab) throws IOException {
-        ParameterTable table = ParameterTable.of(run.model().spec().withSize(layers, vocab));
+        ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
         FlatVectors initial = FlatVectors.initial(table, SEED);
         if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
             PackedWeights packed = new PackedWeights(table, false);

@@ -117,7 +117,8 @@ public final class PaceProbe {
 
     private static int deepLayers(ModelSpec model) {
         long cheap = 1
-                + MAX_LAYER_PARAMETERS / ParameterTable.of(model.withSize(1, 1)).elements();
+                + MAX_LAYER_PARAMETERS
+                        / ParameterTable.of(model.base().withSize(1, 1)).elements();
         return (int) Math.max(2, Math.min(cheap, Math.min(MAX_LAYERS, model.layers())));
     }
 

@@ -64,6 +64,11 @@ public final class RunStateSource implements StateSource {
                 .toString();
     }
 
+    @Override
+    public StateSource frozen() {
+        return new RunStateSource(setup.withoutLora());
+    }
+
     private void readCheckpoint(String folder, Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
             throws IOException {
         if (!opened.equals(folder)) {
@@ -89,7 +94,8 @@ public final class RunStateSource implements StateSource {
 
     private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer moment, ByteBuffer square)
             throws IOException {
-        if (!setup.init().isEmpty() && init == null) {
+        // an adapter always starts from the seed
+        if (!setup.init().isEmpty() && init == null && !setup.model().hasLora()) {
             init = ModelImport.open(Path.of(setup.init()), setup.model());
         }
         for (ParameterPiece piece : table.pieces()) {

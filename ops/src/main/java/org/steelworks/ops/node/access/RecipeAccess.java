@@ -11,7 +11,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RecipeUse;
@@ -112,9 +119,14 @@ final class RecipeAccess {
     /** The tokenizer and the chat template of a checkpoint come from the run around it. */
     private void model(String key, Path path) {
         existing(key, path);
+        if (PeftConfig.isIn(path)) {
+            peftBase(key, path);
+            return;
+        }
         if (!Files.isDirectory(path) || Files.isRegularFile(path.resolve("config.json"))) {
             return;
         }
+        checkpointBases(key, path);
         for (Path run : around(path)) {
             // the folder that a recipe names as its tokenizer may have any name
             if (run.equals(path.getParent()) || Files.exists(run.resolve(RunTokenizer.FOLDER))) {
@@ -124,6 +136,46 @@ final class RecipeAccess {
                     access.requireRecordedModel(key, recorded(json(key, run.resolve(ROWS)), "start"));
                 }
             }
+        }
+    }
+
+    /** An adapter names its base model, which is read with it. */
+    private void peftBase(String key, Path folder) {
+        PeftConfig config;
+        try {
+            config = PeftConfig.read(folder);
+        } catch (IOException | FormatException | IllegalArgumentException e) {
+            throw new AccessRefused(
+                    Kind.INVALID,
+                    key + ": " + folder.resolve(PeftConfig.FILE)
+                            + " is damaged, or has an option that is not supported",
+                    "The cluster does not quote files. Check a copy with steel generate");
+        }
+        if (config.baseOnHub().isPresent()) {
+            access.requireHubModel(key, config.baseOnHub().get());
+        } else {
+            // the job takes the first that exists, and the last if none does
+            List<Path> paths = config.basePaths();
+            existing(key, paths.stream().filter(Files::exists).findFirst().orElse(paths.get(paths.size() - 1)));
+        }
+    }
+
+    /** So does each checkpoint of a LoRA run. */
+    private void checkpointBases(String key, Path path) {
+        try {
+            List<CheckpointFolder> checkpoints = Files.exists(path.resolve(Manifest.FILE))
+                    ? List.of(CheckpointFolder.open(new DirectoryStore(path), ""))
+                    : CheckpointLocation.catalog(path).list().stream()
+                            .filter(CheckpointCatalog.Listing::complete)
+                            .map(CheckpointCatalog.Listing::checkpoint)
+                            .toList();
+            checkpoints.stream()
+                    .filter(checkpoint -> checkpoint.manifest().facts().base() != null)
+                    .map(checkpoint -> AdaptedModel.baseFolder(checkpoint))
+                    .distinct()
+                    .forEach(base -> access.requireRecordedModel(key, base));
+        } catch (IOException | FormatException e) {
+            throw invalid(key, path, "is damaged");
         }
     }
 

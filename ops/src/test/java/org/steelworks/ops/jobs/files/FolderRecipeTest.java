@@ -46,6 +46,7 @@ class FolderRecipeTest {
                 64,
                 2,
                 1,
+                null,
                 null);
     }
 

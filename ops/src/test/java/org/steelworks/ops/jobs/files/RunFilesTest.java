@@ -117,6 +117,7 @@ class RunFilesTest {
                 64,
                 2,
                 fence,
+                null,
                 null);
         RunFiles files = new RunFiles(run, clock, nowNs::get, news::add, RunFiles.LOCK_WAIT, copies, schedule);
         opened.add(files);

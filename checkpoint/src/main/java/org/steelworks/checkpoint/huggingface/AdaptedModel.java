@@ -1,0 +1,187 @@
+package org.steelworks.checkpoint.huggingface;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.checkpoint.format.BaseModel;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * A base model with a LoRA adapter, from a checkpoint or a PEFT folder. As a source it gives the merged weights. Where the adapter
+ * knows the digest of its base, that is checked before the first weight is given. Not thread-safe.
+ */
+public final class AdaptedModel implements WeightSource, Closeable {
+    /** The folder in a run's own that holds a copy of the model which the run began with. */
+    public static final String START = "start";
+
+    /** From a checkpoint to its run: the checkpoint, the folder of checkpoints, the run. */
+    private static final int RUN_LEVELS = 3;
+
+    private final String name;
+    private final ModelImport base;
+    private final LoraAdapter adapter;
+    private final LoraSpec lora;
+    private final String baseDigest;
+    private boolean checked;
+
+    private AdaptedModel(String name, ModelImport base, LoraAdapter adapter, LoraSpec lora, String baseDigest) {
+        this.name = name;
+        this.base = base;
+        this.adapter = adapter;
+        this.lora = lora;
+        this.baseDigest = baseDigest;
+    }
+
+    /** How a checkpoint names the model in a Hugging Face folder. Reads all its weights. */
+    public static BaseModel identify(Path folder, ModelSpec spec) throws IOException {
+        try (ModelImport model = ModelImport.open(folder, spec)) {
+            return new BaseModel(
+                    model.digest().hex(), folder.toAbsolutePath().normalize().toString());
+        }
+    }
+
+    /** Reads the adapter of a checkpoint that holds one, and opens its base. */
+    public static AdaptedModel of(CheckpointFolder checkpoint) throws IOException {
+        CheckpointFacts facts = checkpoint.manifest().facts();
+        LoraAdapter adapter;
+        try (CheckpointWeights weights = CheckpointWeights.checking(checkpoint)) {
+            adapter = LoraAdapter.read(ParameterTable.of(facts.model()), weights::read);
+        }
+        Path folder = baseFolder(checkpoint);
+        if (!isModel(folder)) {
+            throw new NoSuchFileException(
+                    checkpoint.name() + " holds a LoRA adapter, and its base model is no longer in " + folder
+                            + ": restore that folder, or copy the model to the folder " + START + " of the run");
+        }
+        ModelImport base = ModelImport.open(folder, facts.model().base());
+        return new AdaptedModel(
+                checkpoint.name(),
+                base,
+                adapter,
+                facts.model().lora(),
+                facts.base().digest());
+    }
+
+    private static boolean isModel(Path folder) {
+        return Files.isRegularFile(folder.resolve("config.json"));
+    }
+
+    /**
+     * Where the base of a checkpoint's adapter is: in the run's own copy, in the recorded folder, or in this process's hub cache.
+     * The recorded folder if it is in none of them.
+     */
+    public static Path baseFolder(CheckpointFolder checkpoint) {
+        Path recorded = Path.of(checkpoint.manifest().facts().base().folder());
+        List<Path> places = new ArrayList<>();
+        Stream.iterate(Path.of(checkpoint.name()).toAbsolutePath().normalize(), Objects::nonNull, Path::getParent)
+                .limit(RUN_LEVELS)
+                .filter(run -> Files.exists(run.resolve(StepLedgerFile.FILE)))
+                .forEach(run -> places.add(run.resolve(START)));
+        places.add(recorded);
+        HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(places::add);
+        return places.stream().filter(AdaptedModel::isModel).findFirst().orElse(recorded);
+    }
+
+    /**
+     * Reads a PEFT folder and opens its base, which is a folder or a model in the hub's cache.
+     *
+     * @throws FormatException where the adapter has an option that is not supported, or is for another model
+     */
+    public static AdaptedModel ofPeft(Path folder) throws IOException {
+        PeftConfig config = PeftConfig.read(folder);
+        ModelImport base = ModelImport.open(config.baseFolder());
+        try {
+            return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
+        } catch (IOException | RuntimeException e) {
+            try (base) {
+                throw e;
+            }
+        }
+    }
+
+    /** The weights without the adapter. Whoever reads them gives their digest to {@link #checkBase(Digest128)}. */
+    public ModelImport base() {
+        return base;
+    }
+
+    public LoraAdapter adapter() {
+        return adapter;
+    }
+
+    /** The recipe's settings; empty for a PEFT folder. */
+    public Optional<LoraSpec> lora() {
+        return Optional.ofNullable(lora);
+    }
+
+    /** @throws FormatException where the adapter was trained on other weights than those with this digest */
+    public void checkBase(Digest128 digest) {
+        if (baseDigest != null && !baseDigest.equals(digest.hex())) {
+            throw new FormatException("the adapter " + name + " is for another base model than " + base.folder()
+                    + " (the digest of those weights is " + digest.hex() + ", the adapter needs " + baseDigest
+                    + "): put the model that it was trained on there");
+        }
+        checked = true;
+    }
+
+    /** The same by reading the base, unless that was done or the adapter names no digest. */
+    void checkBase() throws IOException {
+        if (!checked && baseDigest != null) {
+            checkBase(base.digest());
+        }
+    }
+
+    /** Null where the adapter does not know it. */
+    String baseDigest() {
+        return baseDigest;
+    }
+
+    /** Names the pair of this adapter and the base with the given digest. */
+    public Digest128 digest(Digest128 ofBase) {
+        DigestStream stream = new DigestStream();
+        stream.put(StandardCharsets.UTF_8.encode(
+                ofBase.hex() + adapter.scale() + adapter.modules().keySet()));
+        for (LoraAdapter.LowRank module : adapter.modules().values()) {
+            ByteBuffer bytes = ByteBuffer.allocate((module.a().length + module.b().length) * Float.BYTES)
+                    .order(ByteOrder.LITTLE_ENDIAN);
+            bytes.asFloatBuffer().put(module.a()).put(module.b());
+            stream.put(bytes);
+        }
+        return stream.digest();
+    }
+
+    @Override
+    public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
+        checkBase();
+        FloatBuffer range = out.slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+        base.read(parameter, first, out);
+        adapter.addTo(parameter, first, range);
+    }
+
+    @Override
+    public void close() throws IOException {
+        base.close();
+    }
+}

@@ -1,0 +1,216 @@
+package org.steelworks.checkpoint.huggingface;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.spec.LoraSpec;
+
+/** The {@code adapter_config.json} of a PEFT folder. An option that could change the result is either followed or refused. */
+public final class PeftConfig {
+    /** Name of the file. */
+    public static final String FILE = "adapter_config.json";
+
+    /** Name of the file with the weights. */
+    public static final String WEIGHTS = "adapter_model.safetensors";
+
+    /** An export names its base by digest in a file of its own, because PEFT complains of unknown keys. */
+    public static final String BASE_FILE = "steelworks_base.json";
+
+    private static final String BASE = "base_model_name_or_path";
+    private static final String DIGEST = "weights_digest";
+    private static final long MAX_BYTES = 1 << 20;
+
+    /** Keys that are followed, or that matter only in training. Any other key must be null, false or empty. */
+    private static final Set<String> KNOWN = Set.of(
+            BASE,
+            "auto_mapping",
+            "bias",
+            "eva_config",
+            "exclude_modules",
+            "inference_mode",
+            "init_lora_weights",
+            "layers_pattern",
+            "layers_to_transform",
+            "lora_alpha",
+            "lora_dropout",
+            "megatron_core",
+            "peft_type",
+            "peft_version",
+            "qalora_group_size",
+            "r",
+            "revision",
+            "runtime_config",
+            "target_modules",
+            "task_type",
+            "use_rslora");
+
+    /** The other ways to initialise an adapter change the base model too. */
+    private static final Set<String> PLAIN_INIT = Set.of("true", "false", "gaussian", "eva", "orthogonal");
+
+    private final Path folder;
+    private final JsonNode config;
+
+    private PeftConfig(Path folder, JsonNode config) {
+        this.folder = folder;
+        this.config = config;
+    }
+
+    /** Whether a folder holds an adapter. As in transformers, that counts even beside a {@code config.json}, unless weights are there too. */
+    public static boolean isIn(Path folder) {
+        return Files.isRegularFile(folder.resolve(FILE))
+                && !Files.exists(folder.resolve(ShardPlan.SINGLE))
+                && !Files.exists(folder.resolve(ShardPlan.INDEX));
+    }
+
+    /** @throws FormatException naming the option that is not supported */
+    public static PeftConfig read(Path folder) throws IOException {
+        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)));
+        read.check();
+        return read;
+    }
+
+    private static JsonNode json(Path file) throws IOException {
+        if (Files.size(file) > MAX_BYTES) {
+            throw new FormatException(file + " is larger than " + MAX_BYTES + " bytes: save the adapter again");
+        }
+        return CanonicalJson.read(new String(Files.readAllBytes(file), StandardCharsets.UTF_8), file.toString());
+    }
+
+    private void check() {
+        require("peft_type", config.path("peft_type").asText().equals("LORA"));
+        require("task_type", config.path("task_type").asText("CAUSAL_LM").equals("CAUSAL_LM"));
+        require("bias", config.path("bias").asText("none").equals("none"));
+        require(
+                "init_lora_weights",
+                PLAIN_INIT.contains(config.path("init_lora_weights").asText("true")));
+        config.fieldNames().forEachRemaining(key -> require(key, KNOWN.contains(key) || !isSet(key)));
+        if (!config.path("r").isInt()
+                || rank() < 1
+                || !config.path("lora_alpha").isNumber()) {
+            throw new FormatException(folder.resolve(FILE)
+                    + ": r must be a positive integer and lora_alpha a number: save the adapter again");
+        }
+        if (!config.path(BASE).isTextual()
+                || config.path(BASE).asText().isBlank()
+                || config.path(BASE).asText().contains("\0")) {
+            throw new FormatException(
+                    folder.resolve(FILE) + " names no base model: set " + BASE + " to its folder or hub name");
+        }
+    }
+
+    private boolean isSet(String key) {
+        JsonNode value = config.path(key);
+        return value.isContainerNode()
+                ? !value.isEmpty()
+                : !value.isMissingNode() && !value.isNull() && !(value.isBoolean() && !value.booleanValue());
+    }
+
+    private void require(String key, boolean supported) {
+        if (!supported) {
+            String value = config.has(key) ? config.get(key).toString() : "missing";
+            throw new FormatException(
+                    folder.resolve(FILE) + ": " + key + " is " + value + (key.equals("use_dora") ? " (DoRA)" : "")
+                            + ", and only plain LoRA of a language model's linear layers is supported: merge the adapter with"
+                            + " merge_and_unload() of peft, and name the merged model");
+        }
+    }
+
+    Path folder() {
+        return folder;
+    }
+
+    int rank() {
+        return config.path("r").intValue();
+    }
+
+    float scale() {
+        double divisor = isSet("use_rslora") ? Math.sqrt(rank()) : rank();
+        return (float) (config.path("lora_alpha").doubleValue() / divisor);
+    }
+
+    /** Whether the adapter must have weights for this linear layer. That is not known where a pattern selects the layers. */
+    boolean requires(String module) {
+        if (isSet("layers_to_transform") || isSet("exclude_modules")) {
+            return false;
+        }
+        for (JsonNode target : config.path("target_modules")) {
+            if (LoraSpec.selects(target.asText(), module)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The folders that the base model's name may mean, in order: relative to the adapter, then to the current folder. */
+    public List<Path> basePaths() {
+        String name = config.path(BASE).asText();
+        return Stream.of(folder.resolve(name), Path.of(name))
+                .map(path -> path.toAbsolutePath().normalize())
+                .distinct()
+                .toList();
+    }
+
+    /** The base model's name on the hub; empty where it is a folder. */
+    public Optional<HubName> baseOnHub() {
+        String revision = config.path("revision").isTextual()
+                ? "@" + config.path("revision").asText()
+                : "";
+        return HubName.parse(config.path(BASE).asText() + revision)
+                .filter(name -> basePaths().stream().noneMatch(Files::exists));
+    }
+
+    Path baseFolder() throws NoSuchFileException {
+        Optional<HubName> onHub = baseOnHub();
+        return Stream.concat(basePaths().stream(), onHub.flatMap(HubCache.ofProcess()::snapshot).stream())
+                .filter(Files::isDirectory)
+                .findFirst()
+                .orElseThrow(() -> new NoSuchFileException(
+                        "the base model " + config.path(BASE).asText() + " of the adapter " + folder
+                                + (onHub.isPresent()
+                                        ? " is neither a folder nor in the hub's cache: download it, or"
+                                        : " is not a folder here:")
+                                + " set " + BASE + " in " + FILE + " to its folder or hub name"));
+    }
+
+    /** Null unless the adapter was exported here. */
+    String baseDigest() throws IOException {
+        Path file = folder.resolve(BASE_FILE);
+        return Files.isRegularFile(file) ? json(file).path(DIGEST).textValue() : null;
+    }
+
+    /** The configuration of an export. A base in the hub's cache is named as on the hub. */
+    static ObjectNode write(LoraSpec lora, Path base) {
+        ObjectNode config = JsonNodeFactory.instance.objectNode();
+        config.put("peft_type", "LORA").put("task_type", "CAUSAL_LM");
+        Optional<HubName> onHub = HubName.ofSnapshot(base);
+        config.put(BASE, onHub.map(HubName::repository).orElse(base.toString()));
+        config.put("revision", onHub.map(HubName::revision).orElse(null));
+        config.put("r", lora.rank());
+        if (lora.alpha() == (long) lora.alpha()) {
+            config.put("lora_alpha", (long) lora.alpha());
+        } else {
+            config.put("lora_alpha", lora.alpha());
+        }
+        config.put("lora_dropout", 0.0).put("bias", "none").put("inference_mode", true);
+        lora.targets().forEach(config.putArray("target_modules")::add);
+        return config;
+    }
+
+    /** The content of {@link #BASE_FILE}. */
+    static ObjectNode writeBase(String digest) {
+        return JsonNodeFactory.instance.objectNode().put(DIGEST, digest);
+    }
+}

@@ -1,0 +1,123 @@
+package org.steelworks.checkpoint.huggingface;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.Narrowing;
+import org.steelworks.checkpoint.format.SafetensorsHeader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.SafetensorsReader;
+import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/** The {@code adapter_model.safetensors} of a PEFT folder. Every name and shape is checked against the base before a weight is read. */
+final class PeftWeights {
+    /** What PEFT puts before the name of each tensor. */
+    static final String PREFIX = "base_model.model.";
+
+    private PeftWeights() {}
+
+    static LoraAdapter read(PeftConfig config, ModelImport base) throws IOException {
+        Path file = config.folder().resolve(PeftConfig.WEIGHTS);
+        if (!Files.isRegularFile(file)) {
+            throw new FormatException(
+                    file
+                            + " is missing: save the adapter with safe_serialization; pickled weights (.bin) are not supported");
+        }
+        Path target = file.toRealPath();
+        try (SafetensorsReader reader = SafetensorsReader.open(
+                new DirectoryStore(target.getParent()), target.getFileName().toString())) {
+            Map<String, SafetensorsHeader.Entry> tensors = new TreeMap<>();
+            reader.header().entries().forEach(tensor -> tensors.put(tensor.name(), tensor));
+            List<String> modules = modules(config, base.spec(), tensors);
+            ParameterTable table = ParameterTable.of(base.spec().withLora(new LoraSpec(config.rank(), 1, modules)));
+            check(config, base, table, tensors);
+            LoraAdapter values = LoraAdapter.read(table, (parameter, first, out) -> {
+                SafetensorsHeader.Entry tensor = tensors.get(PREFIX + parameter.name());
+                ByteBuffer stored =
+                        ByteBuffer.allocate(Math.toIntExact(tensor.bytes())).order(ByteOrder.LITTLE_ENDIAN);
+                reader.read(tensor, 0, stored);
+                Narrowing.widen(tensor.type(), stored.flip(), out);
+            });
+            return new LoraAdapter(config.rank(), config.scale(), values.modules());
+        }
+    }
+
+    /** @param table of the model with this adapter */
+    static ExportFile write(ParameterTable table, LoraAdapter adapter, ElementType type) {
+        SafetensorsHeader header = SafetensorsHeader.sorted(table.parameters().stream()
+                .map(parameter -> new SafetensorsHeader.Declared(PREFIX + parameter.name(), type, parameter.shape()))
+                .toList());
+        Map<String, float[]> values = new HashMap<>();
+        adapter.modules().forEach((module, matrices) -> {
+            values.put(module + LoraAdapter.A, matrices.a());
+            values.put(module + LoraAdapter.B, matrices.b());
+        });
+        WeightSource source = (parameter, first, out) -> {
+            out.asFloatBuffer().put(values.get(parameter.name()), (int) first, out.remaining() / Float.BYTES);
+            out.position(out.limit());
+        };
+        return new ExportFile(
+                PeftConfig.WEIGHTS,
+                header.fileBytes(),
+                new ShardContent(header, name -> table.find(name.substring(PREFIX.length())), source));
+    }
+
+    /** The base's linear layers that the configuration selects or the file has weights for. */
+    private static List<String> modules(
+            PeftConfig config, ModelSpec model, Map<String, SafetensorsHeader.Entry> tensors) {
+        return IntStream.range(0, model.layers())
+                .boxed()
+                .flatMap(layer -> LoraSpec.adaptable(model).stream().map(name -> LoraSpec.module(layer, name)))
+                .filter(module -> config.requires(module) || tensors.containsKey(PREFIX + module + LoraAdapter.A))
+                .toList();
+    }
+
+    private static void check(
+            PeftConfig config, ModelImport base, ParameterTable table, Map<String, SafetensorsHeader.Entry> tensors) {
+        for (String name : tensors.keySet()) {
+            if (name.startsWith(PREFIX) && table.find(name.substring(PREFIX.length())) != null) {
+                continue;
+            }
+            boolean inMixture =
+                    name.contains(".mlp.") && !base.spec().feedForward().isSwiGlu();
+            if (inMixture || name.contains("embed_tokens") || name.contains("lm_head")) {
+                throw new FormatException("the adapter " + config.folder() + " has the tensor " + name
+                        + ", and embeddings, the head and Steel-LLM's mixtures cannot have an adapter: merge it with"
+                        + " merge_and_unload() of peft, and name the merged model");
+            }
+            throw forAnotherModel(config, base, "that model has no place for " + name);
+        }
+        for (Parameter parameter : table.parameters()) {
+            SafetensorsHeader.Entry tensor = tensors.get(PREFIX + parameter.name());
+            if (tensor == null) {
+                throw forAnotherModel(config, base, "it lacks " + parameter.name());
+            }
+            if (!tensor.shape().equals(parameter.shape())) {
+                throw forAnotherModel(
+                        config, base, parameter.name() + " has shape " + tensor.shape() + ", not " + parameter.shape());
+            }
+        }
+        if (tensors.isEmpty()) {
+            throw forAnotherModel(config, base, "it adapts no layer");
+        }
+    }
+
+    private static FormatException forAnotherModel(PeftConfig config, ModelImport base, String why) {
+        return new FormatException("the adapter " + config.folder() + " is for another base model than " + base.folder()
+                + " (" + why + "): set base_model_name_or_path in " + PeftConfig.FILE
+                + " to the model that it was trained on");
+    }
+}

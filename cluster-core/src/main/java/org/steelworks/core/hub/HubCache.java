@@ -1,0 +1,79 @@
+package org.steelworks.core.hub;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Where {@code huggingface_hub} keeps downloaded models under an environment, and which of them are there. Asks no hub. */
+public record HubCache(Map<String, String> environment) {
+    /** The cache of this process. */
+    public static HubCache ofProcess() {
+        return new HubCache(System.getenv());
+    }
+
+    /** The value of the first of these variables that is not blank. */
+    public Optional<String> first(String... names) {
+        return Stream.of(names)
+                .map(name -> environment.getOrDefault(name, "").strip())
+                .filter(value -> !value.isEmpty())
+                .findFirst();
+    }
+
+    /** The same as an absolute path. */
+    public Optional<Path> path(String... names) {
+        return first(names).map(this::expanded);
+    }
+
+    private Path expanded(String path) {
+        String user = first("HOME").orElseGet(() -> System.getProperty("user.home"));
+        boolean inHome = path.equals("~") || path.startsWith("~/");
+        return Path.of(inHome ? user + path.substring(1) : path)
+                .toAbsolutePath()
+                .normalize();
+    }
+
+    /** The folder with the token, and by default with the downloads. */
+    public Path home() {
+        return path("HF_HOME").orElseGet(() -> path("XDG_CACHE_HOME")
+                .orElseGet(() -> expanded("~/.cache"))
+                .resolve("huggingface"));
+    }
+
+    /** The folder of downloaded models. */
+    public Path folder() {
+        return path("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE").orElseGet(() -> home().resolve("hub"));
+    }
+
+    /** The folder of the commit that a name stood for when the hub was last asked. It may lack files, or not exist. */
+    public Optional<Path> snapshot(HubName name) {
+        Path repository = repository(folder(), name);
+        return pinned(repository, name)
+                .map(pinned -> repository.resolve("snapshots").resolve(pinned.revision()));
+    }
+
+    /** The folder of a repository in a folder of downloaded models. */
+    public static Path repository(Path cache, HubName name) {
+        return cache.resolve("models--" + name.repository().replace("/", "--"));
+    }
+
+    /** The file that records the commit of a branch or tag. */
+    public static Path ref(Path repository, HubName name) {
+        return repository.resolve("refs").resolve(name.revisionOrMain());
+    }
+
+    /** The commit that a name stood for when the hub was last asked. */
+    public static Optional<HubName> pinned(Path repository, HubName name) {
+        if (name.pinned()) {
+            return Optional.of(name);
+        }
+        try {
+            return Optional.of(name.at(Files.readString(ref(repository, name)).strip()))
+                    .filter(HubName::pinned);
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+}

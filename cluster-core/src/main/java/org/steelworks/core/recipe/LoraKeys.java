@@ -1,0 +1,115 @@
+package org.steelworks.core.recipe;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/** The recipe's section {@code lora}. */
+final class LoraKeys {
+    /** The start of its keys. */
+    static final String SECTION = "lora.";
+
+    private static final String RANK = "lora.rank";
+    private static final String ALPHA = "lora.alpha";
+    private static final String TARGETS = "lora.targets";
+    private static final String ALL_LINEAR = "all-linear";
+    private static final int MAX_RANK = 1024;
+
+    private LoraKeys() {}
+
+    static void declare() {
+        RecipeKeys.key(
+                RANK,
+                new ValueType.Whole(0, MAX_RANK),
+                RecipeKey.Fallback.builtIn(0L),
+                RecipeKeys.TRAINING,
+                "Rank of a LoRA adapter, which is trained while the model stays frozen; 0: train all weights.");
+        RecipeKeys.key(
+                ALPHA,
+                new ValueType.Decimal(0, true, Double.POSITIVE_INFINITY),
+                RecipeKey.Fallback.builtIn(8.0),
+                RecipeKeys.TRAINING,
+                "The adapter's output is multiplied by lora.alpha / lora.rank.");
+        RecipeKeys.key(
+                TARGETS,
+                new ValueType.Names(),
+                RecipeKey.Fallback.builtIn(List.of(ALL_LINEAR)),
+                RecipeKeys.TRAINING,
+                "Linear layers that get the adapter, such as [q_proj, v_proj]; all-linear: all but the head and"
+                        + " Steel-LLM's mixtures.");
+    }
+
+    /**
+     * The model with the recipe's adapter in place of any that it had. Problems are noted in {@code values}.
+     *
+     * @param hasWeights whether the run starts from given weights
+     */
+    static ModelSpec apply(RecipeValues values, ModelSpec model, boolean hasWeights) {
+        ModelSpec base = model.base();
+        int rank = values.count(RANK);
+        if (rank == 0) {
+            if (values.written(RANK) == null && (values.written(ALPHA) != null || values.written(TARGETS) != null)) {
+                values.contradiction(
+                        values.written(ALPHA) != null ? ALPHA : TARGETS,
+                        "without lora.rank the run would train all weights",
+                        "Add lora.rank, such as 16, or remove the section lora");
+            }
+            return base;
+        }
+        if (!hasWeights) {
+            values.contradiction(
+                    RANK,
+                    "LoRA freezes the model, and without model.init its weights would stay random",
+                    "Name a pretrained model with model.init, or remove the section lora");
+        }
+        LoraSpec all = LoraSpec.onAll(base, rank, values.decimal(ALPHA));
+        List<String> targets = new ArrayList<>();
+        for (String target : values.list(TARGETS, String.class)) {
+            if (target.equals(ALL_LINEAR)) {
+                targets.addAll(all.targets());
+            } else {
+                check(values, base, target, all.targets());
+                targets.add(target);
+            }
+        }
+        return base.withLora(new LoraSpec(rank, all.alpha(), targets));
+    }
+
+    private static void check(RecipeValues values, ModelSpec model, String target, List<String> known) {
+        boolean adaptable = IntStream.range(0, model.layers()).anyMatch(layer -> LoraSpec.adaptable(model).stream()
+                .anyMatch(name -> LoraSpec.selects(target, LoraSpec.module(layer, name))));
+        if (adaptable) {
+            return;
+        }
+        String choose = "Choose from " + String.join(", ", known);
+        if (LoraSpec.selects(target, "model.embed_tokens") || target.equals("lm_head")) {
+            values.contradiction(
+                    TARGETS,
+                    "the target " + target + " is the " + (target.equals("lm_head") ? "head" : "embedding")
+                            + ", which cannot have an adapter",
+                    choose + ", or train all weights");
+        } else if (!model.feedForward().isSwiGlu() && isInFeedForward(model, target)) {
+            values.contradiction(
+                    TARGETS,
+                    "the target " + target + " is in one of Steel-LLM's mixtures, which cannot have an adapter",
+                    choose + ", or train all weights");
+        } else {
+            values.contradiction(
+                    TARGETS,
+                    "the target " + target + " names no linear layer of the model",
+                    NearestName.of(target, Set.copyOf(known))
+                            .map(name -> "Did you mean " + name + "?")
+                            .orElse(choose));
+        }
+    }
+
+    private static boolean isInFeedForward(ModelSpec model, String target) {
+        return ParameterTable.of(model).parameters().stream()
+                .map(parameter -> "." + parameter.name() + ".")
+                .anyMatch(name -> name.contains(".mlp.") && name.contains("." + target + "."));
+    }
+}

@@ -1,0 +1,65 @@
+package org.steelworks.core.spec;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A LoRA adapter, with the meaning that PEFT gives it: each target computes {@code x (W + alpha / rank * B A)^T}, and only A and B
+ * are trained.
+ *
+ * @param targets names of linear layers. Each selects the layers whose name equals it or ends with it after a dot
+ */
+public record LoraSpec(int rank, double alpha, List<String> targets) {
+    /** The linear layers of attention, by their names inside a decoder layer. */
+    public static final List<String> ATTENTION =
+            List.of("self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj", "self_attn.o_proj");
+
+    private static final List<String> ALL = Stream.concat(
+                    ATTENTION.stream(), Stream.of("mlp.gate_proj", "mlp.up_proj", "mlp.down_proj"))
+            .toList();
+
+    public LoraSpec {
+        ModelSpec.positive("lora.rank", rank);
+        targets = targets.stream().distinct().sorted().toList();
+    }
+
+    /** An adapter on every linear layer that can have one. */
+    public static LoraSpec onAll(ModelSpec model, int rank, double alpha) {
+        return new LoraSpec(rank, alpha, adaptable(model)).inEveryLayer();
+    }
+
+    /** The linear layers of a decoder layer that can have an adapter. Those of Steel-LLM's feed-forward variants cannot. */
+    public static List<String> adaptable(ModelSpec model) {
+        return model.feedForward().isSwiGlu() ? ALL : ATTENTION;
+    }
+
+    /** The full name of a linear layer in a decoder layer. */
+    public static String module(int layer, String name) {
+        return "model.layers." + layer + "." + name;
+    }
+
+    /** Whether a target selects the layer with this full name. */
+    public static boolean selects(String target, String module) {
+        return module.equals(target) || module.endsWith("." + target);
+    }
+
+    /** Whether the layer with this full name has an adapter. */
+    public boolean adapts(String module) {
+        return targets.stream().anyMatch(target -> selects(target, module));
+    }
+
+    /** The factor of {@code B A}. */
+    public double scale() {
+        return alpha / rank;
+    }
+
+    /** The same kinds of linear layer in all decoder layers, so that it fits a model of any depth. */
+    public LoraSpec inEveryLayer() {
+        return new LoraSpec(
+                rank,
+                alpha,
+                targets.stream()
+                        .map(target -> target.substring(target.lastIndexOf('.') + 1))
+                        .toList());
+    }
+}

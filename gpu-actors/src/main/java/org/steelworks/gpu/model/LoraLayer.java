@@ -1,0 +1,153 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** A decoder layer with frozen weights and an adapter, in one kernel call for each pass. See {@code kernels/lora.ts}. */
+final class LoraLayer implements Layer {
+    private final KernelLibrary library;
+    private final Narrowing narrowing;
+    private final DeviceTensor dims;
+    private final DeviceTensor eps;
+    private final DeviceTensor scale;
+
+    /** Stands for the adapter of a layer that has none. */
+    private final DeviceTensor empty;
+
+    /** Of each layer's adapter parts. */
+    private final List<DeviceTensor> sizes = new ArrayList<>();
+
+    /** @param constants owns the tensors that this makes */
+    LoraLayer(
+            KernelLibrary library,
+            Narrowing narrowing,
+            ParameterTable table,
+            DeviceTensor dims,
+            DeviceTensor eps,
+            TensorScope constants) {
+        this.library = library;
+        this.narrowing = narrowing;
+        this.dims = dims;
+        this.eps = eps;
+        this.scale = constants.own(library.memory().doubles(table.spec().lora().scale()));
+        this.empty = constants.own(library.memory().zeros(0));
+        for (int layer = 0; layer < table.spec().layers(); layer++) {
+            sizes.add(constants.own(library.memory().integers(KernelLayout.adapterSizes(table, layer))));
+        }
+    }
+
+    @Override
+    public DeviceTensor infer(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
+            return scope.release(
+                    forward(scope, weights, section, matmul, input, places).get(0));
+        }
+    }
+
+    private List<DeviceTensor> forward(
+            TensorScope scope,
+            DeviceVectors weights,
+            int section,
+            DeviceTensor matmul,
+            DeviceTensor input,
+            DecoderLayer.Places places) {
+        List<DeviceTensor> arguments = new ArrayList<>(List.of(
+                input,
+                matmul,
+                weights.fp32(section),
+                adapter(weights, section),
+                sizes.get(section - 1),
+                scale,
+                places.cos(),
+                places.sin(),
+                dims,
+                eps));
+        if (places.parts() != null) {
+            arguments.add(places.parts());
+        }
+        return library.kernel("lora_forward").callAll(scope, arguments.toArray(DeviceTensor[]::new));
+    }
+
+    private DeviceTensor adapter(DeviceVectors vectors, int section) {
+        return vectors.adapter(section).orElse(empty);
+    }
+
+    @Override
+    public Trace trace(DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.Places places) {
+        TensorScope scope = new TensorScope();
+        try {
+            scope.own(input);
+            DeviceTensor matmul = narrowing.plain(weights.matmul(section), scope);
+            List<DeviceTensor> results = forward(scope, weights, section, matmul, input, places);
+            DeviceTensor out = scope.release(results.get(0));
+            List<DeviceTensor> kept = new ArrayList<>(results.subList(1, results.size()));
+            if (places.parts() != null) {
+                kept.add(places.parts());
+            }
+            return new Trace() {
+                @Override
+                public DeviceTensor out() {
+                    return out;
+                }
+
+                @Override
+                public DeviceTensor backward(DeviceTensor gradient, DeviceVectors sums, boolean adding) {
+                    return library.kernel("lora_backward")
+                            .callWith(
+                                    kept,
+                                    gradient,
+                                    input,
+                                    matmul,
+                                    weights.fp32(section),
+                                    adapter(weights, section),
+                                    sizes.get(section - 1),
+                                    scale,
+                                    places.cos(),
+                                    places.sin(),
+                                    adapter(sums, section),
+                                    library.mode(adding),
+                                    dims);
+                }
+
+                @Override
+                public void close() {
+                    scope.close();
+                }
+            };
+        } catch (RuntimeException e) {
+            scope.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public DeviceTensor extend(
+            DeviceVectors weights,
+            int section,
+            DeviceTensor input,
+            DecoderLayer.Places places,
+            List<DeviceTensor> caches,
+            DeviceTensor pasts) {
+        try (TensorScope scope = new TensorScope()) {
+            return library.kernel("lora_cached")
+                    .callWith(
+                            caches,
+                            input,
+                            narrowing.plain(weights.matmul(section), scope),
+                            weights.fp32(section),
+                            adapter(weights, section),
+                            sizes.get(section - 1),
+                            scale,
+                            places.cos(),
+                            places.sin(),
+                            pasts,
+                            dims,
+                            eps);
+        }
+    }
+}

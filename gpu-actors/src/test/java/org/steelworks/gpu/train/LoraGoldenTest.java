@@ -1,0 +1,341 @@
+package org.steelworks.gpu.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.HeldWeights;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SectionListener;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.vector.PackedAdapter;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.PagedCache;
+import org.steelworks.gpu.vector.VectorModel;
+
+/**
+ * LoRA against peft on small models of every family; {@code tools/make_lora_cases.py} writes the cases. Differences are relative to
+ * a tensor's largest element. Each case records the error of peft itself against fp64, for each precision. The bound is ten times
+ * that error in fp32 and four times in bf16-mixed, where it is far larger.
+ */
+class LoraGoldenTest {
+    private static final int ROWS = 2;
+    private static final int LENGTH = 12;
+    private static final int SAMPLES = 24;
+    private static final int STEPS = 20;
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldComputeAndTrainAsPeftDoes(TrainSpec.Precision precision) {
+        Map<String, HostTensor> expected = GoldenFiles.tensors("lora/expected.safetensors");
+        JsonNode cases = GoldenFiles.json("lora/cases.json");
+        assertThat(cases).isNotEmpty();
+        OnDevice.run(library -> {
+            long open = library.memory().openTensors();
+            for (Map.Entry<String, JsonNode> one : cases.properties()) {
+                Case golden = new Case(
+                        one.getKey(), one.getValue(), GoldenFiles.floats(expected.get(one.getKey())), precision);
+                golden.checkPasses(library);
+                golden.checkTrajectory(library);
+            }
+            assertThat(library.memory().openTensors()).isEqualTo(open);
+        });
+    }
+
+    /**
+     * peft's cases have no mixtures. While B is zero, its gradient is scale * G A^T, where G is the frozen matrix's gradient in full
+     * training, which other tests compare with Steel-LLM's. The bound allows for fp32 sums in another order.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"softmoe_v1_raw", "raw_senet", "softmoe_v2_raw_slots2", "softmoe_v3_senet"})
+    void shouldPassGradientsThroughFrozenMixtures(String variant) {
+        ModelSpec model = GoldenFiles.spec(variant);
+        FlatVectors base = TinyModels.weights(variant);
+        FlatVectors adapter = FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.onAll(model, 1, 2))), 1);
+        MicroBatch batch =
+                MicroBatch.ofBlocks(IntStream.range(0, 26).map(i -> i * i % 97).toArray(), 2, 12);
+        OnDevice.run(library -> {
+            FlatVectors full = gradient(library, base, null, batch, TrainSpec.Precision.FP32, 0)
+                    .getValue();
+            FlatVectors low = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
+                    .getValue();
+            for (String name : LoraSpec.ATTENTION) {
+                String module = LoraSpec.module(0, name);
+                float[] a = values(adapter, module + LoraAdapter.A);
+                float[] g = values(full, module + ".weight");
+                float[] expected = new float[g.length / a.length];
+                for (int i = 0; i < g.length; i++) {
+                    expected[i / a.length] += 2 * g[i] * a[i % a.length];
+                }
+                assertThat(difference(values(low, module + LoraAdapter.B), expected))
+                        .as(module)
+                        .isLessThan(1e-4);
+            }
+        });
+    }
+
+    /** The loss and its gradient. */
+    private static Map.Entry<Double, FlatVectors> gradient(
+            KernelLibrary library,
+            FlatVectors base,
+            FlatVectors adapter,
+            MicroBatch batch,
+            TrainSpec.Precision precision,
+            int recompute) {
+        FlatVectors gradient = FlatVectors.zeros((adapter == null ? base : adapter).table());
+        try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), precision);
+                DeviceVectors frozen = decoder.bind(base);
+                DeviceVectors weights = decoder.bind(adapter == null ? base : adapter);
+                DeviceVectors sums = decoder.mirror(gradient)) {
+            weights.adapt(frozen);
+            MicroBatchLoss loss = decoder.forwardBackward(
+                    batch,
+                    weights,
+                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                    new GradientTarget(sums, false, 1),
+                    recompute,
+                    SectionListener.NONE,
+                    () -> false);
+            return Map.entry(loss.value(), gradient);
+        }
+    }
+
+    private static float[] values(FlatVectors vectors, String name) {
+        return floats(vectors.bytes(vectors.table().find(name)));
+    }
+
+    private static float[] floats(ByteBuffer bytes) {
+        float[] values = new float[bytes.remaining() / Float.BYTES];
+        bytes.asFloatBuffer().get(values);
+        return values;
+    }
+
+    private static double difference(float[] found, float[] expected) {
+        assertThat(found).hasSameSizeAs(expected);
+        double difference = 0;
+        double largest = 0;
+        for (int i = 0; i < found.length; i++) {
+            difference = Math.max(difference, Math.abs(found[i] - expected[i]));
+            largest = Math.max(largest, Math.abs(expected[i]));
+        }
+        return difference / largest;
+    }
+
+    private static final class Case {
+        private final String name;
+        private final JsonNode golden;
+        private final float[] expected;
+        private final TrainSpec.Precision precision;
+        private final ParameterTable table;
+        private final FlatVectors base;
+        private final FlatVectors adapter;
+        private final int[] ids;
+        private final int vocabulary;
+
+        Case(String name, JsonNode golden, float[] expected, TrainSpec.Precision precision) {
+            this.name = name;
+            this.golden = golden;
+            this.expected = expected;
+            this.precision = precision;
+            List<String> targets = new ArrayList<>();
+            golden.at("/lora/targets").forEach(target -> targets.add(target.asText()));
+            LoraSpec lora = new LoraSpec(
+                    golden.at("/lora/rank").asInt(), golden.at("/lora/alpha").asDouble(), targets);
+            this.table = ParameterTable.of(
+                    ModelConfigReader.read(golden.get("config").toString(), name)
+                            .withLora(lora));
+            this.base = TinyModels.fromNames(table.base());
+            this.adapter = TinyModels.fromNames(table);
+            this.ids = GoldenFiles.ints(golden.get("ids"));
+            this.vocabulary = table.spec().vocabSize();
+        }
+
+        private double bound(String key) {
+            return golden.get(key).get(precision.key()).asDouble() * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
+        }
+
+        private List<String> names() {
+            return table.parameters().stream().map(Parameter::name).sorted().toList();
+        }
+
+        void checkPasses(KernelLibrary library) throws IOException {
+            assertThat(TinyModels.crc(String.join(" ", names())))
+                    .as("%s trains %s", name, names())
+                    .isEqualTo(golden.get("parameters").asLong());
+            checkLibtorchLogits(library);
+            LoraAdapter values = LoraAdapter.read(table, PackedWeights.Source.of(adapter)::read);
+            PackedWeights.Source frozen = PackedWeights.Source.of(base);
+            checkCpuDecoder("CPU decoder", frozen, PackedAdapter.of(values));
+            checkCpuDecoder(
+                    "merged weights",
+                    (parameter, first, out) -> {
+                        FloatBuffer range = out.asFloatBuffer();
+                        frozen.read(parameter, first, out);
+                        values.addTo(parameter, first, range);
+                    },
+                    PackedAdapter.NONE);
+            int[] tokens = IntStream.range(0, ids.length)
+                    .map(i -> i % LENGTH == 0
+                            ? MarkedToken.beginning(MarkedToken.read(ids[i]))
+                            : MarkedToken.learnt(ids[i]))
+                    .toArray();
+            Map.Entry<Double, FlatVectors> plain =
+                    gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 0);
+            checkGradient("gradient", plain);
+            checkGradient(
+                    "gradient of a packed row",
+                    gradient(library, base, adapter, MicroBatch.ofRows(tokens, 1), precision, 0));
+            assertThat(gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 2)
+                            .getValue()
+                            .buffers())
+                    .as("%s: recomputed gradient", name)
+                    .isEqualTo(plain.getValue().buffers());
+        }
+
+        /** In one pass, and with a KV cache. */
+        private void checkLibtorchLogits(KernelLibrary library) {
+            try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
+                    DeviceVectors frozen = decoder.bind(base);
+                    DeviceVectors weights = decoder.bind(adapter);
+                    KvCache cache = decoder.cache(LENGTH)) {
+                weights.adapt(frozen);
+                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
+                long[] longs = Arrays.stream(ids).asLongStream().toArray();
+                decoder.logits(MicroBatch.of(longs, longs, ROWS), weights, logits, () -> false);
+                checkLogits("logits", floats(logits), 0);
+                ByteBuffer two = AlignedBuffers.allocate(DType.F32, 2L * vocabulary);
+                decoder.read(Arrays.copyOf(ids, 7), weights, cache, () -> false).close();
+                decoder.step(new int[] {ids[7]}, weights, List.of(cache), 2, two, () -> false);
+                checkLogits("logits of a step", Arrays.copyOf(floats(two), vocabulary), 7);
+            }
+        }
+
+        /** Several rows, then a single one. */
+        private void checkCpuDecoder(String what, PackedWeights.Source source, PackedAdapter added) throws IOException {
+            PackedWeights packed = new PackedWeights(table.base(), false);
+            packed.fill(source);
+            try (VectorModel model = new VectorModel(packed, added, 2)) {
+                PagedCache cache = new PagedCache(table.spec());
+                model.read(List.of(new VectorModel.Part(cache, Arrays.copyOf(ids, 7))), () -> false);
+                model.logits(0, 7, (logits, row) -> checkLogits(what, logits, row));
+                model.read(List.of(new VectorModel.Part(cache, new int[] {ids[7]})), () -> false);
+                model.logits(0, 1, (logits, row) -> checkLogits(what, logits, 7));
+            }
+        }
+
+        private void checkLogits(String what, float[] found, int firstPosition) {
+            float[] all = Arrays.copyOf(expected, ids.length * vocabulary);
+            float[] replaced = all.clone();
+            System.arraycopy(found, 0, replaced, firstPosition * vocabulary, found.length);
+            assertThat(difference(replaced, all)).as("%s: %s", name, what).isLessThanOrEqualTo(bound("error"));
+        }
+
+        /** After the logits and the loss, each parameter has its gradient's norm, its largest magnitude, and its samples. */
+        private void checkGradient(String what, Map.Entry<Double, FlatVectors> result) {
+            FloatBuffer numbers = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
+            assertThat(Math.abs(result.getKey() / numbers.get() - 1))
+                    .as("%s: loss", name)
+                    .isLessThanOrEqualTo(bound("error"));
+            for (String parameter : names()) {
+                float[] found = values(result.getValue(), parameter);
+                double norm = Math.sqrt(IntStream.range(0, found.length)
+                        .mapToDouble(i -> (double) found[i] * found[i])
+                        .sum());
+                double difference = Math.abs(norm / numbers.get() - 1);
+                float largest = numbers.get();
+                int count = Math.min(SAMPLES, found.length);
+                for (int i = 0; i < count; i++) {
+                    float sample = found[i * (found.length - 1) / Math.max(1, count - 1)];
+                    difference = Math.max(difference, Math.abs(sample - numbers.get()) / largest);
+                }
+                assertThat(difference).as("%s: %s of %s", name, what, parameter).isLessThanOrEqualTo(bound("error"));
+            }
+            assertThat(numbers.remaining()).isEqualTo(2 * STEPS);
+        }
+
+        void checkTrajectory(KernelLibrary library) throws IOException, InterruptedException {
+            for (Parameter parameter : table.parameters()) {
+                if (parameter.name().endsWith(LoraAdapter.B)) {
+                    adapter.bytes(parameter).asFloatBuffer().put(new float[(int) parameter.length()]);
+                }
+            }
+            RunSetup setup = new RunSetup(new RunId("lora"), table.spec(), train(), LENGTH - 1, "", "", 1000, 0);
+            float[] losses = new float[STEPS];
+            float[] norms = new float[STEPS];
+            try (RunDevice device = new RunDevice(
+                    library, library, setup, new HeldWeights(adapter, base), BufferSource.PRIVATE, null)) {
+                TrainStep trainer = new TrainStep(
+                        device, StepSpecs.of(setup, device.memory().buckets().size()));
+                trainer.load(Base.initial());
+                for (int step = 0; step < STEPS; step++) {
+                    Decision decision = trainer.run(
+                            step + 1, step, leaf -> Arrays.copyOfRange(ids, leaf * LENGTH, (leaf + 1) * LENGTH));
+                    losses[step] = (float) decision.loss();
+                    norms[step] = (float) decision.gradNorm();
+                }
+            }
+            int end = expected.length;
+            assertThat(difference(losses, Arrays.copyOfRange(expected, end - 2 * STEPS, end - STEPS)))
+                    .as("%s: losses", name)
+                    .isLessThanOrEqualTo(bound("trajectory_error"));
+            assertThat(difference(norms, Arrays.copyOfRange(expected, end - STEPS, end)))
+                    .as("%s: gradient norms", name)
+                    .isLessThanOrEqualTo(bound("trajectory_error"));
+        }
+
+        private TrainSpec train() {
+            return new TrainSpec(
+                    STEPS,
+                    ROWS,
+                    1,
+                    1,
+                    new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0),
+                    new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
+                    precision,
+                    7,
+                    -100,
+                    new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1),
+                    TrainSpec.NonFinite.STOP,
+                    0,
+                    0,
+                    0,
+                    TrainSpec.Device.CPU);
+        }
+    }
+}

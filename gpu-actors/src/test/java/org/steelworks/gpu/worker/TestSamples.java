@@ -1,0 +1,73 @@
+package org.steelworks.gpu.worker;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.RewardFunction;
+
+/** Samples of each kind of run, and rewards, that are functions of their place. */
+final class TestSamples {
+    /** Tokens of every prompt. */
+    static final int PROMPT = 4;
+
+    private TestSamples() {}
+
+    /** The samples of a leaf, one after another. */
+    static int[] of(RunSetup setup, long step, int leaf) {
+        int length = setup.sampleLength();
+        int[] tokens = new int[setup.train().leafSequences() * length];
+        for (int i = 0; i < tokens.length; i++) {
+            long mixed = (step * 31 + leaf) * 1_000_003L + i * 7919L;
+            tokens[i] = Math.floorMod(mixed ^ (mixed >>> 7), setup.model().vocabSize());
+        }
+        for (int at = 0; setup.objective() != null && at < tokens.length; at += length) {
+            System.arraycopy(sample(setup, Arrays.copyOfRange(tokens, at, at + length)), 0, tokens, at, length);
+        }
+        return tokens;
+    }
+
+    private static int[] sample(RunSetup setup, int[] ids) {
+        int row = setup.sequenceLength();
+        return switch (setup.objective().kind()) {
+            case GRPO -> PromptSample.of(Arrays.copyOf(ids, PROMPT), "{}", ids.length);
+            case DPO -> PairSample.of(row(ids, 0, row), row(ids, row, row));
+            default -> row(ids, 0, ids.length);
+        };
+    }
+
+    /** The prompt, then an answer from {@code offset} tokens further on. */
+    private static int[] row(int[] ids, int offset, int length) {
+        return IntStream.range(0, length)
+                .map(i -> i < PROMPT ? MarkedToken.read(ids[i]) : MarkedToken.learnt(ids[offset + i]))
+                .toArray();
+    }
+
+    /** Rewards each odd token. */
+    static final class OddTokens implements RewardFunction {
+        @Override
+        public List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working) {
+            return answers.stream()
+                    .map(answer -> new Judged(
+                            "", Arrays.stream(answer.ids()).map(id -> id % 2).sum(), Verdict.WRONG))
+                    .toList();
+        }
+
+        @Override
+        public String prompt(int[] prompt, String row) {
+            return "";
+        }
+
+        @Override
+        public Set<Integer> ends() {
+            return Set.of(0);
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+"""Writes what peft computes with LoRA adapters on small random models of each family, for LoraGoldenTest.
+
+    python tools/make_lora_cases.py gpu-actors/src/test/resources/goldens/lora
+
+Needs PyTorch, transformers 4.51 or newer and peft 0.15 or newer.
+No weights are stored: those of the model and of the adapter follow from their names, as in make_family_cases.py.
+A case has the logits, samples of each gradient, and the losses and gradient norms of STEPS steps of AdamW from B = 0.
+"""
+
+import argparse
+import copy
+import json
+import random
+import zlib
+from pathlib import Path
+from typing import Any
+
+import peft
+import torch
+import transformers
+from make_family_cases import CASES as FAMILIES
+from make_family_cases import LENGTH, ROWS, SMALL, Config, error, sampled, weights
+from safetensors.torch import save_file
+
+STEPS = 20
+ALL = ["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj"]
+# name: a case of make_family_cases.py, rank, alpha and targets
+CASES: dict[str, tuple[str, int, float, list[str]]] = {
+    "llama": ("llama_tied", 4, 8, ALL),
+    "llama_biases": ("llama_linear", 3, 2, ALL),
+    "llama_upper_layer": ("llama", 2, 2, ["layers.1.self_attn.k_proj", "model.layers.1.mlp.up_proj"]),
+    "llama_lower_layer": ("llama", 1, 3, ["layers.0.mlp.down_proj"]),
+    "mistral": ("mistral", 2, 4, ALL),
+    "qwen2": ("qwen2_tied", 5, 5, ALL),
+    "qwen2_query_value": ("qwen2_tied", 4, 1, ["q_proj", "self_attn.v_proj"]),
+    "qwen3": ("qwen3", 2, 6, ALL),
+}
+
+
+def own_name(name: str) -> str:
+    """A parameter's name without what peft adds to it."""
+    return name.removeprefix("base_model.model.").replace(".base_layer", "").replace(".default", "")
+
+
+def build(config: Config, lora: Config) -> Any:
+    base: Any = transformers.AutoModelForCausalLM.from_config(
+        transformers.AutoConfig.for_model(**copy.deepcopy(config))
+    )
+    model = peft.get_peft_model(
+        base, peft.LoraConfig(r=lora["rank"], lora_alpha=lora["alpha"], target_modules=lora["targets"])
+    )
+    for name, parameter in model.named_parameters():
+        parameter.data.copy_(weights(own_name(name), parameter.numel()).view_as(parameter))
+    return model
+
+
+def trained(model: Any) -> dict[str, torch.Tensor]:
+    return {own_name(name): parameter for name, parameter in model.named_parameters() if parameter.requires_grad}
+
+
+def compute(model: Any, ids: torch.Tensor, bf16: bool) -> dict[str, torch.Tensor]:
+    """Logits, the mean loss, and its gradients by parameter name."""
+    model.zero_grad()
+    with torch.autocast("cpu", torch.bfloat16, enabled=bf16):
+        out = model(input_ids=ids, labels=ids, use_cache=False)
+    out.loss.backward()
+    results = {name: torch.as_tensor(parameter.grad).flatten().double() for name, parameter in trained(model).items()}
+    return results | {"logits": out.logits.detach().flatten().double(), "loss": out.loss.detach().double()}
+
+
+def trajectory(model: Any, ids: torch.Tensor, bf16: bool) -> dict[str, torch.Tensor]:
+    """Trains on the same rows in every step."""
+    for name, parameter in trained(model).items():
+        if "lora_B" in name:
+            parameter.data.zero_()
+    parameters = list(trained(model).values())
+    optimizer = torch.optim.AdamW(parameters, lr=1e-2, betas=(0.9, 0.95), eps=1e-8, weight_decay=0.05)
+    losses, norms = [], []
+    for _ in range(STEPS):
+        losses.append(compute(model, ids, bf16)["loss"])
+        norms.append(torch.nn.utils.clip_grad_norm_(parameters, 1.0).double())
+        optimizer.step()
+    return {"losses": torch.stack(losses), "norms": torch.stack(norms)}
+
+
+def make(name: str, config: Config, lora: Config) -> tuple[Config, torch.Tensor]:
+    """The description of a case, and its numbers: logits, loss, samples of the gradients, losses and norms."""
+    ids = torch.tensor(random.Random(name).choices(range(config["vocab_size"]), k=ROWS * LENGTH)).view(ROWS, LENGTH)
+    errors, results = {}, []
+    for key, function in (("error", compute), ("trajectory_error", trajectory)):
+        fp32, bf16 = function(build(config, lora), ids, False), function(build(config, lora), ids, True)
+        fp64 = function(build(config, lora).double(), ids, False)
+        errors[key] = {"fp32": float(f"{error(fp32, fp64):.2g}"), "bf16-mixed": float(f"{error(bf16, fp64):.2g}")}
+        results.append(fp32)
+    one, steps = results
+    names = sorted(set(one) - {"logits", "loss"})
+    case = {
+        "config": config,
+        "lora": lora,
+        "ids": ids.flatten().tolist(),
+        "parameters": zlib.crc32(" ".join(names).encode()),
+    }
+    numbers = [one["logits"], one["loss"].reshape(1), *(sampled(one[name]) for name in names), *steps.values()]
+    return case | errors, torch.cat([part.float() for part in numbers])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("out", type=Path)
+    arguments = parser.parse_args()
+    torch.set_num_threads(1)
+    lines, tensors = [], {}
+    for name, (model, rank, alpha, targets) in CASES.items():
+        family, keys = FAMILIES[model]
+        lora = {"rank": rank, "alpha": alpha, "targets": targets}
+        case, tensors[name] = make(name, {"model_type": family} | SMALL | keys, lora)
+        lines.append(f"{json.dumps(name)}: {json.dumps(case)}")
+    arguments.out.mkdir(parents=True, exist_ok=True)
+    (arguments.out / "cases.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+    versions = {"transformers": transformers.__version__, "peft": peft.__version__}
+    save_file(tensors, arguments.out / "expected.safetensors", metadata=versions)
+
+
+if __name__ == "__main__":
+    main()
