@@ -37,6 +37,7 @@ def arguments():
     parser.add_argument("--rows", help="lines of steel data show --json: ids and labels")
     parser.add_argument("--micro", type=int, default=4, help="rows of a forward pass")
     parser.add_argument("--batch", type=int, default=32, help="rows of a step")
+    parser.add_argument("--lora", type=int, default=0, help="rank of an adapter that peft trains; 0: all weights")
     return parser.parse_args()
 
 
@@ -126,7 +127,12 @@ def tune(a):
     from torch.nn import functional as F
 
     model = load(a).train()
-    optimizer = torch.optim.AdamW(model.parameters(), lr=1e-5, betas=(0.9, 0.95), weight_decay=0.0, fused=True)
+    if a.lora:
+        import peft
+
+        model = peft.get_peft_model(model, peft.LoraConfig(r=a.lora, target_modules="all-linear"))
+    trained = [parameter for parameter in model.parameters() if parameter.requires_grad]
+    optimizer = torch.optim.AdamW(trained, lr=1e-5, betas=(0.9, 0.95), weight_decay=0.0, fused=True)
     with open(a.rows, encoding="utf-8") as file:
         rows = [json.loads(line) for line in file]
     losses, learnt, seconds = [], [], []
@@ -147,7 +153,7 @@ def tune(a):
             loss = F.cross_entropy(logits[:, :-1].flatten(0, 1), labels[:, 1:].flatten(), reduction="sum") / count
             loss.backward()
             total += loss.item()
-        torch.nn.utils.clip_grad_norm_(model.parameters(), 1.0)
+        torch.nn.utils.clip_grad_norm_(trained, 1.0)
         optimizer.step()
         optimizer.zero_grad()
         seconds.append(time.perf_counter() - began)

@@ -172,7 +172,8 @@ public final class PeftConfig {
                 .filter(name -> basePaths().stream().noneMatch(Files::exists));
     }
 
-    Path baseFolder() throws NoSuchFileException {
+    /** @throws NoSuchFileException where the base is neither a folder nor in the hub's cache */
+    public Path baseFolder() throws NoSuchFileException {
         Optional<HubName> onHub = baseOnHub();
         return Stream.concat(basePaths().stream(), onHub.flatMap(HubCache.ofProcess()::snapshot).stream())
                 .filter(Files::isDirectory)
@@ -180,7 +181,8 @@ public final class PeftConfig {
                 .orElseThrow(() -> new NoSuchFileException(
                         "the base model " + config.path(BASE).asText() + " of the adapter " + folder
                                 + (onHub.isPresent()
-                                        ? " is neither a folder nor in the hub's cache: download it, or"
+                                        ? " is neither a folder nor in the hub's cache: download it with steel generate --model "
+                                                + folder + ", or"
                                         : " is not a folder here:")
                                 + " set " + BASE + " in " + FILE + " to its folder or hub name"));
     }

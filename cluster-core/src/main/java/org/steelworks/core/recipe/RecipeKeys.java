@@ -164,7 +164,7 @@ final class RecipeKeys {
                 MODEL_OR_NULL,
                 builtIn(null),
                 PRETRAINING,
-                "Initial weights: a Hugging Face folder or hub name; null: random initialization from "
+                "Initial weights: a Hugging Face folder, hub name, PEFT adapter, checkpoint or run; null: random initialization from "
                         + "train.seed.");
         key(
                 "model.tokenizer",
@@ -177,7 +177,7 @@ final class RecipeKeys {
                 MODEL,
                 mustBeGiven(),
                 TUNING,
-                "Model to fine-tune: a Hugging Face folder, hub name, checkpoint or run.");
+                "Model to fine-tune: a Hugging Face folder, hub name, PEFT adapter, checkpoint or run.");
         key(
                 "model.tokenizer",
                 TOKENIZER,

@@ -73,6 +73,16 @@ public record RunSpec(
         return with(begun, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
     }
 
+    /** The same run with its initial weights in another folder. */
+    public RunSpec withInit(String start) {
+        return with(
+                new ModelSource(model.config(), model.spec(), start, model.tokenizer()),
+                data,
+                train,
+                examples,
+                objective);
+    }
+
     /** The same run as a job of a token below the role admin. */
     public RunSpec asConfined() {
         return objective == null ? this : with(model, data, train, examples, objective.asConfined());

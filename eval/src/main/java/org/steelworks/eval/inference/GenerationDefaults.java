@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.gpu.generate.Adjustments;
 import org.steelworks.gpu.generate.Sampling;
@@ -40,9 +41,10 @@ public record GenerationDefaults(
         }
     }
 
-    /** Those of a model's folder. */
+    /** Those of a model's folder. A PEFT adapter without its own has those of its base. */
     public static GenerationDefaults of(Path model) throws IOException {
-        Path file = model.resolve(FILE);
+        boolean ofBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
+        Path file = (ofBase ? PeftConfig.read(model).baseFolder() : model).resolve(FILE);
         JsonNode config = Files.isRegularFile(file)
                 ? CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
                 : CanonicalJson.read("{}", FILE);

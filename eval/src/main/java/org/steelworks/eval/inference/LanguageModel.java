@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
@@ -30,7 +31,6 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
-import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -91,13 +91,13 @@ public final class LanguageModel implements AutoCloseable {
     public static LanguageModel load(Path path, Path tokenizer, ModelDevice on, Consumer<ModelSize> room)
             throws IOException {
         try (ModelFolder folder = ModelFolder.open(path)) {
-            ModelSize size = ModelSize.of(folder.spec(), folder.isBf16(), on);
+            ModelSize size = ModelSize.of(folder, on);
             room.accept(size);
             Optional<Tokenizer> words = openTokenizer(folder, tokenizer);
             try {
                 Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, tokenizer);
                 List<Integer> endTokens = endTokens(folder, trained);
-                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source()::read, words, on);
+                LanguageModel model = start(folder.name(), size, folder.notes(), folder.source(), words, on);
                 model.trained = trained;
                 model.endTokens = endTokens;
                 return model;
@@ -138,7 +138,7 @@ public final class LanguageModel implements AutoCloseable {
             throws IOException {
         Optional<Tokenizer> words = tokenizer == null ? Optional.empty() : Optional.of(Tokenizer.open(tokenizer));
         try {
-            PackedWeights.Source initial =
+            WeightSource initial =
                     (parameter, first, out) -> ParameterInit.fill(parameter, seed, first, out.asFloatBuffer());
             return start("untrained", ModelSize.of(spec, false, on), List.of(), initial, words, on);
         } catch (IOException | RuntimeException e) {
@@ -151,7 +151,7 @@ public final class LanguageModel implements AutoCloseable {
             String name,
             ModelSize size,
             List<String> notes,
-            PackedWeights.Source weights,
+            WeightSource weights,
             Optional<Tokenizer> tokenizer,
             ModelDevice on)
             throws IOException {
@@ -194,7 +194,7 @@ public final class LanguageModel implements AutoCloseable {
         return Optional.of(words);
     }
 
-    private void open(PackedWeights.Source weights, ModelDevice on) throws IOException {
+    private void open(WeightSource weights, ModelDevice on) throws IOException {
         ParameterTable table = ParameterTable.of(spec);
         long kept = KEPT_SEQUENCES * size.cacheBytes(spec.maxPositions());
         long heap = Runtime.getRuntime().maxMemory() / KEPT_HEAP_DIVISOR;

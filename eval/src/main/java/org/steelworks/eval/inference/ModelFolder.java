@@ -204,9 +204,9 @@ public final class ModelFolder implements Closeable {
                 .findFirst();
     }
 
-    /** Whether its file stores every matrix in bf16. */
+    /** Whether its file, or that of its base, stores every matrix in bf16. */
     boolean isBf16() {
-        return source instanceof ModelImport model
+        return PackedBase.baseOf(source) instanceof ModelImport model
                 && model.table().parameters().stream()
                         .allMatch(
                                 parameter -> parameter.shape().rank() < 2 || model.type(parameter) == ElementType.BF16);

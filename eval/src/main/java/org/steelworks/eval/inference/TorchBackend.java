@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.ParameterPiece;
@@ -22,12 +23,11 @@ import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
-import org.steelworks.gpu.vector.PackedWeights;
 
 /** libtorch: for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
 record TorchBackend(FlatVectors weights, KernelLibrary library, SteelDecoder network, DeviceVectors views)
         implements Backend {
-    static TorchBackend open(ParameterTable table, PackedWeights.Source source, ModelDevice on) throws IOException {
+    static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {
         KernelLibrary library = KernelLibrary.open(on.placement());
         try {
             FlatVectors read = FlatVectors.zeros(table);

@@ -1,38 +1,45 @@
 package org.steelworks.eval.inference;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
-import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.model.MicroBatchLoss;
-import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.PackedAdapter;
 import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
-/** The CPU decoder. */
-record VectorBackend(VectorModel model, Digest128 digest, Map<String, String> facts) implements Backend {
+/**
+ * The CPU decoder. It keeps an adapter apart from its base.
+ *
+ * @param base held so that other models find it
+ */
+record VectorBackend(PackedBase base, VectorModel model, Digest128 digest, Map<String, String> facts)
+        implements Backend {
     private static final int CHUNK = 128;
 
-    static VectorBackend open(ParameterTable table, PackedWeights.Source source, ModelDevice on) throws IOException {
-        PackedWeights weights = new PackedWeights(table, on.int8());
-        DigestStream digest = new DigestStream();
-        weights.fill((parameter, first, out) -> {
-            ByteBuffer filled = out.duplicate();
-            source.read(parameter, first, out);
-            digest.put(filled);
-        });
+    static VectorBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {
+        PackedBase base = PackedBase.of(table, source, on.int8());
+        PackedAdapter adapter = PackedAdapter.NONE;
+        Digest128 digest = base.digest();
+        if (source instanceof AdaptedModel adapted) {
+            adapted.checkBase(base.digest());
+            adapter = PackedAdapter.of(adapted.adapter());
+            digest = adapted.digest(base.digest());
+        }
         return new VectorBackend(
-                new VectorModel(weights, on.threads()),
-                digest.digest(),
+                base,
+                new VectorModel(base.weights(), adapter, on.threads()),
+                digest,
                 Map.of("device", "cpu", "decoder", on.identity(table.spec())));
     }
 

@@ -7,11 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
@@ -21,7 +23,7 @@ import org.steelworks.eval.inference.SharedGenerator;
 
 /**
  * The models that a server has by name. Each is loaded when first asked for; where the memory for all is used up, the one that
- * nobody has used for longest makes room. Safe for any thread.
+ * nobody has used for longest makes room. A base model counts once, however many adapters use it. Safe for any thread.
  */
 final class ModelRegistry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ModelRegistry.class);
@@ -46,7 +48,10 @@ final class ModelRegistry implements AutoCloseable {
         private final Place place;
         private CompletableFuture<ServedModel> model;
         private ServedModel loaded;
+        /** Without what it shares with other models. */
         private long bytes;
+
+        private ModelSize.Shared shared;
         private int users;
         private long lastUse;
         /** The newest checkpoint when it was loaded; the loader's alone. */
@@ -177,12 +182,13 @@ final class ModelRegistry implements AutoCloseable {
             shelf.step = newestStep(place);
             long[] need = new long[1];
             ServedModel model = ServedModel.load(place.path, place.tokenizer, settings.device, this::limits, size -> {
-                need[0] = size.weightBytes() + textBytes(limits(size));
-                makeRoom(place.name, need[0]);
+                need[0] = size.weightBytes() - size.shared().bytes() + textBytes(limits(size));
+                makeRoom(place.name, need[0], size.shared());
             });
             synchronized (this) {
                 shelf.loaded = model;
                 shelf.bytes = need[0];
+                shelf.shared = model.size().shared();
             }
             if (model.isShortened()) {
                 LOG.warn(
@@ -212,13 +218,19 @@ final class ModelRegistry implements AutoCloseable {
         return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
     }
 
-    private void makeRoom(String name, long bytes) {
+    private void makeRoom(String name, long own, ModelSize.Shared base) {
         for (; ; ) {
             Shelf unused;
             synchronized (this) {
+                Set<ModelSize.Shared> bases = shelves.values().stream()
+                        .filter(shelf -> shelf.loaded != null)
+                        .map(shelf -> shelf.shared)
+                        .collect(Collectors.toSet());
                 long used = shelves.values().stream()
-                        .mapToLong(shelf -> shelf.bytes)
-                        .sum();
+                                .mapToLong(shelf -> shelf.bytes)
+                                .sum()
+                        + bases.stream().mapToLong(ModelSize.Shared::bytes).sum();
+                long bytes = own + (bases.contains(base) ? 0 : base.bytes());
                 if (used + bytes <= settings.memory) {
                     return;
                 }

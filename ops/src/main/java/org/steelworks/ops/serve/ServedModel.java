@@ -215,4 +215,8 @@ final class ServedModel implements AutoCloseable {
         generator.close();
         model.close();
     }
+
+    ModelSize size() {
+        return model.size();
+    }
 }

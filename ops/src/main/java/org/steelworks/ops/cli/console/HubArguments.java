@@ -1,7 +1,10 @@
 package org.steelworks.ops.cli.console;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
@@ -70,10 +73,21 @@ public final class HubArguments {
         }
     }
 
-    /** The path itself, or the folder in the cache where it is a hub name. */
+    /** The path itself, or the folder in the cache where it is a hub name. The base of an adapter is downloaded too. */
     public static Path local(CommandSpec command, Path given, HubPart part) {
         Optional<HubName> name = HubName.unlessLocal(given.toString(), Path.of(""));
-        return name.isEmpty() ? given : fetch(command, name.get(), part);
+        if (part != HubPart.MODEL) {
+            return name.isEmpty() ? given : fetch(command, name.get(), part);
+        }
+        Path folder = name.isEmpty() ? given : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
+        if (PeftConfig.isIn(folder)) {
+            try {
+                PeftConfig.read(folder).baseOnHub().ifPresent(base -> fetch(command, base, part));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e.getMessage(), e);
+            }
+        }
+        return folder;
     }
 
     /** The hub name that an argument stands for; empty where it is a path, even one that does not exist yet. */
@@ -94,8 +108,16 @@ public final class HubArguments {
      * @throws CommandFailure with the cause and what to do
      */
     public static Path fetch(CommandSpec command, HubName name, HubPart part) {
+        return fetch(command, name, hub -> hub.fetch(name, part));
+    }
+
+    private interface Download {
+        Path from(Hub hub) throws HubException;
+    }
+
+    private static Path fetch(CommandSpec command, HubName name, Download download) {
         try (DownloadProgress progress = new DownloadProgress(command)) {
-            return new Hub(HubSettings.ofProcess(), progress).fetch(name, part);
+            return download.from(new Hub(HubSettings.ofProcess(), progress));
         } catch (HubException e) {
             int exitCode =
                     switch (e.kind()) {

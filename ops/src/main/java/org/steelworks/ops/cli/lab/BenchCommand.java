@@ -388,6 +388,13 @@ public final class BenchCommand implements Runnable {
                                     "Pretrained model to measure instead of a random one: a Hugging Face folder or owner/name.")
                     Path pretrained,
             @Option(
+                            names = "--lora",
+                            paramLabel = "RANK",
+                            defaultValue = "0",
+                            description =
+                                    "With --model: train a LoRA adapter of this rank instead of all weights. The baseline then needs peft.")
+                    int rank,
+            @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
@@ -396,6 +403,9 @@ public final class BenchCommand implements Runnable {
                     int steps)
             throws IOException {
         Path steel = BenchPairs.home().resolve("steel");
+        if (rank < 0 || (rank > 0 && pretrained == null)) {
+            throw new CommandFailure(CommandFailure.USAGE, "--lora takes a positive rank, and needs --model");
+        }
         if (pretrained != null) {
             ParseResult given = spec.commandLine().getParseResult().subcommand();
             if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(given::hasMatchedOption)) {
@@ -410,7 +420,14 @@ public final class BenchCommand implements Runnable {
             return pairing.measure(
                     transformers,
                     new ModelTuningBench(
-                            steel, pretrained, threads, steps, transformers, pairing.pairs(1), pairing::progress)::run);
+                                    steel,
+                                    pretrained,
+                                    rank,
+                                    threads,
+                                    steps,
+                                    transformers,
+                                    pairing.pairs(1),
+                                    pairing::progress)::run);
         }
         TorchBaseline programs = pairing.programs();
         return pairing.measure(

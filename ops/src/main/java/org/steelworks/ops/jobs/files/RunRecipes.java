@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
@@ -30,6 +32,9 @@ public final class RunRecipes {
                 }
             }
             return ModelConfigReader.read(Files.readString(file), file.toString());
+        } catch (FormatException e) {
+            // an adapter that cannot be used is a problem of the recipe's key
+            throw PeftConfig.isIn(file) ? new IllegalArgumentException(e.getMessage(), e) : e;
         } catch (IOException e) {
             throw new UncheckedIOException(file + " cannot be read: " + e.getMessage(), e);
         }

@@ -29,7 +29,7 @@ import org.steelworks.ops.jobs.files.StartingModel;
 
 /**
  * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
- * Other kinds of run stay as they are. Blocks on the disk.
+ * A pretraining run only gets a copy of its start, where that is not a Hugging Face model. Blocks on the disk.
  */
 public final class TuningRun {
     /** Folder of the rows in that of the run. */
@@ -55,7 +55,7 @@ public final class TuningRun {
      */
     public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
-            return spec;
+            return spec.kind().trains() ? TuningStart.ofPretraining(spec, dir) : spec;
         }
         if (!isMade(dir)) {
             make(spec, dir, dir.resolve(FOLDER));
@@ -66,7 +66,7 @@ public final class TuningRun {
     /** The run as it was prepared before. */
     public static RunSpec read(RunSpec spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
-            return spec;
+            return spec.kind().trains() ? TuningStart.asPrepared(spec, dir) : spec;
         }
         return with(spec, dir.resolve(FOLDER), made(dir));
     }

@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
@@ -32,11 +35,38 @@ final class TuningStart {
         Path init = Path.of(start.model().init());
         Path tokenizer = start.tokenizer();
         ModelUsage usage = rollouts == null ? ModelUsage.PRETRAINED : rollouts.usage(tokenizer);
-        if (Files.isRegularFile(init.resolve(CONFIG))
-                && !PeftConfig.isIn(init)
-                && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
+        if (isWholeModel(init) && (rollouts == null || servesRollouts(init, tokenizer, usage.chat()))) {
             return init;
         }
+        return copy(init, tokenizer, usage, run);
+    }
+
+    /** A pretraining run that starts from an adapter, a checkpoint or a run gets such a copy too. */
+    static RunSpec ofPretraining(RunSpec spec, Path run) throws IOException {
+        Path init = spec.model().init() == null ? null : Path.of(spec.model().init());
+        if (init != null
+                && (PeftConfig.isIn(init)
+                        || Files.exists(init.resolve(Manifest.FILE))
+                        || Files.isDirectory(init.resolve(CheckpointLocation.FOLDER)))
+                && !isWholeModel(init)) {
+            copy(init, null, ModelUsage.PRETRAINED, run);
+        }
+        return asPrepared(spec, run);
+    }
+
+    /** The same without making the copy. */
+    static RunSpec asPrepared(RunSpec spec, Path run) {
+        boolean copied = spec.model().init() != null
+                && !isWholeModel(Path.of(spec.model().init()))
+                && isWholeModel(run.resolve(FOLDER));
+        return copied ? spec.withInit(run.resolve(FOLDER).toString()) : spec;
+    }
+
+    private static boolean isWholeModel(Path folder) {
+        return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
+    }
+
+    private static Path copy(Path init, Path tokenizer, ModelUsage usage, Path run) throws IOException {
         Path copy = run.resolve(FOLDER);
         if (!Files.isRegularFile(copy.resolve(CONFIG))) {
             try (ModelFolder folder = ModelFolder.open(init)) {

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubModels;
@@ -72,10 +74,25 @@ public final class Hub implements HubModels {
         return folder(resolve(name, part, true));
     }
 
-    /** @param whole false to download only what reading a recipe takes */
+    /**
+     * The folder of a whole model or of a PEFT adapter, whose base is not fetched. Recipes do not take an adapter by its hub name,
+     * because the base that it names would escape the check of what their owner may read.
+     */
+    public Path fetchModelOrAdapter(HubName name) throws HubException {
+        return folder(resolve(name, HubPart.MODEL, true, true));
+    }
+
     private HubName resolve(HubName name, HubPart part, boolean whole) throws HubException {
+        return resolve(name, part, whole, false);
+    }
+
+    /** @param whole false to download only what reading a recipe takes */
+    private HubName resolve(HubName name, HubPart part, boolean whole, boolean adapters) throws HubException {
         CachedRepository cache = cache(name);
-        Optional<HubName> copy = cache.pinned(name).filter(pinned -> usable(folder(pinned), part, whole));
+        Optional<HubName> copy = cache.pinned(name)
+                .filter(pinned -> RepositoryFiles.hasAdapter(folder(pinned))
+                        ? adapters || part == HubPart.TOKENIZER
+                        : usable(folder(pinned), part, whole));
         if (!mayConnect || settings.offline()) {
             return copy.orElseThrow(() -> notCached(name, part));
         }
@@ -92,7 +109,9 @@ public final class Hub implements HubModels {
             progress.note("Using the cached " + cached + ", because " + e.reason());
             return cached;
         }
-        RepositoryFiles.require(commit.fileNames(), part);
+        if (!adapters || !RepositoryFiles.isAdapter(commit.fileNames())) {
+            RepositoryFiles.require(commit.fileNames(), part);
+        }
         try {
             download(commit, part, whole);
             cache.remember(name, commit.name());
@@ -122,7 +141,14 @@ public final class Hub implements HubModels {
             }
         }
         // weights come last, so a snapshot with all its weights is complete
-        if (whole && part == HubPart.MODEL) {
+        if (whole && part == HubPart.MODEL && RepositoryFiles.isAdapter(listed)) {
+            download(
+                    commit,
+                    Stream.of(PeftConfig.FILE, PeftConfig.BASE_FILE)
+                            .filter(listed::contains)
+                            .toList());
+            download(commit, List.of(PeftConfig.WEIGHTS));
+        } else if (whole && part == HubPart.MODEL) {
             List<String> weights = RepositoryFiles.weights(folder(name));
             if (!listed.containsAll(weights)) {
                 throw RepositoryFiles.badIndex("names files that the repository does not have");

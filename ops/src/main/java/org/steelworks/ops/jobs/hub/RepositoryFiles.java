@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubPart;
@@ -90,6 +91,19 @@ public final class RepositoryFiles {
         }
     }
 
+    /** Whether a repository's files are those of a PEFT adapter alone. */
+    static boolean isAdapter(Set<String> files) {
+        return files.contains(PeftConfig.FILE)
+                && files.contains(PeftConfig.WEIGHTS)
+                && !files.contains(INDEX)
+                && !files.contains(SINGLE);
+    }
+
+    /** Whether a snapshot has a whole adapter, whose weights are downloaded last. */
+    static boolean hasAdapter(Path snapshot) {
+        return PeftConfig.isIn(snapshot) && Files.isRegularFile(snapshot.resolve(PeftConfig.WEIGHTS));
+    }
+
     /** Refuses a repository whose files do not include a part. */
     static void require(Set<String> files, HubPart part) throws HubException {
         if (part == HubPart.MODEL && !files.contains(INDEX) && !files.contains(SINGLE)) {
@@ -104,11 +118,11 @@ public final class RepositoryFiles {
     }
 
     private static HubException withoutWeights(Set<String> files) {
-        if (files.contains("adapter_config.json")) {
+        if (files.contains(PeftConfig.FILE)) {
             return new HubException(
                     Kind.FAILED,
                     "the repository holds an adapter, not a whole model",
-                    "merge it into its base model and name that folder");
+                    "merge it into its base model with steel export, and name that folder");
         }
         if (files.stream().anyMatch(file -> file.endsWith(".gguf"))) {
             return new HubException(

@@ -19,11 +19,19 @@ import java.util.stream.Collectors;
  * size, gradient accumulation and threads, and beside what {@code steel plan} predicts for the same recipe.
  *
  * @param model Hugging Face folder
+ * @param rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all weights
  * @param steps timed steps; one more runs before them
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
 public record ModelTuningBench(
-        Path steel, Path model, int threads, int steps, TorchBaseline baseline, int pairs, Consumer<String> progress) {
+        Path steel,
+        Path model,
+        int rank,
+        int threads,
+        int steps,
+        TorchBaseline baseline,
+        int pairs,
+        Consumer<String> progress) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SEQUENCE_LENGTH = 512;
     private static final int MICRO_BATCH = 4;
@@ -74,7 +82,8 @@ public record ModelTuningBench(
                     (System.nanoTime() - beganNs) / 1e9));
             if (baseline != null) {
                 progress.accept("pair %d of %d: running transformers".formatted(pair, pairs));
-                JsonNode measured = baseline.tune(model, rows, threads, MICRO_BATCH, BATCH, run.firstLoss(), folder);
+                JsonNode measured =
+                        baseline.tune(model, rank, rows, threads, MICRO_BATCH, BATCH, run.firstLoss(), folder);
                 double peak = measured.path("peak_rss_mb").asDouble();
                 theirs.add(new Sample(tokens / measured.path("seconds").asDouble(), peak, peak, Double.NaN));
             }
@@ -89,13 +98,18 @@ public record ModelTuningBench(
                 .put("threads", threads)
                 .put("pairs", pairs);
         report.put("parameters", plan.path("parameters").asLong());
+        if (rank > 0) {
+            report.put("lora_rank", rank)
+                    .put("trained_parameters", plan.path("trained_parameters").asLong());
+        }
         report.put("examples_per_step", BATCH).put("micro_batch", MICRO_BATCH).put("tokens_per_step", tokens / steps);
         put(report.putObject("steel"), ours)
                 .put(
                         "all_processes_peak_mib",
                         Math.round(Median.of(ours, Sample::allPeaks).value()));
         if (!theirs.isEmpty()) {
-            ObjectNode other = put(report.withObject("/baselines").putObject("transformers"), theirs);
+            ObjectNode other =
+                    put(report.withObject("/baselines").putObject(rank > 0 ? "peft" : "transformers"), theirs);
             Figures.put(other, "ratio", Median.ofRatios(ours, theirs, Sample::rate));
             Figures.put(other, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peak));
             Figures.put(other, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::allPeaks));
@@ -155,6 +169,7 @@ public record ModelTuningBench(
                 """
                 kind: sft
                 model: {init: %s}
+                lora: {rank: %d}
                 data:
                   train: [{path: train.jsonl}]
                   validation: [{path: validation.jsonl}]
@@ -171,6 +186,7 @@ public record ModelTuningBench(
                 """
                         .formatted(
                                 TextNode.valueOf(model.toAbsolutePath().toString()),
+                                rank,
                                 SEQUENCE_LENGTH,
                                 steps + 1,
                                 BATCH,

@@ -104,11 +104,13 @@ public record TorchBaseline(String python, Path script) {
      * @param firstLoss of our first step on the same rows
      * @throws BenchFailure where its first loss is another
      */
-    JsonNode tune(Path model, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
+    JsonNode tune(
+            Path model, int loraRank, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", "sft", "--rows", rows.toString()));
         arguments.addAll(List.of("--model", model.toAbsolutePath().toString(), "--threads", Integer.toString(threads)));
         arguments.addAll(List.of("--micro", Integer.toString(microBatch), "--batch", Integer.toString(batch)));
+        arguments.addAll(List.of("--lora", Integer.toString(loraRank)));
         JsonNode measured = run(arguments, offline(folder), folder);
         double theirLoss = measured.path("first_loss").asDouble();
         if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {

@@ -145,6 +145,7 @@ public record TuningBench(
     private Sample baselineSample(Path folder, double firstLoss) throws IOException {
         JsonNode measured = baseline.tune(
                 folder.resolve("model"),
+                0,
                 folder.resolve("rows.jsonl"),
                 threads,
                 MICRO_BATCH,

@@ -203,6 +203,18 @@ class HubTest {
     }
 
     @Test
+    void fetchesAnAdapterOnlyForThoseWhoTakeOne() throws HubException {
+        files.put("adapter_model.safetensors", files.remove(WEIGHTS));
+        files.put("adapter_config.json", "{}".getBytes(UTF_8));
+        server.push("main", FIRST, files);
+
+        assertComplete(hub().fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
+        assertComplete(hub("HF_HUB_OFFLINE", "1")
+                .fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
+        refused(NAME).hasMessageContaining("an adapter");
+    }
+
+    @Test
     void refusesAnUnsupportedModelBeforeItsWeights() {
         files.put("config.json", "{\"model_type\": \"bert\"}".getBytes(UTF_8));
         server.push("main", FIRST, files);

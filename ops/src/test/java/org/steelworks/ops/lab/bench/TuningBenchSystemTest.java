@@ -39,7 +39,7 @@ class TuningBenchSystemTest {
     void aGivenModelIsMeasuredBesideItsPlan() throws IOException {
         UntrainedFolder.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 1, 1, null, 1, line -> {})
                 .run(dir);
 
         assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();

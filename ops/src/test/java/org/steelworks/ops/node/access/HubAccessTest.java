@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.ops.cli.TinyLora;
+import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubProgress;
 import org.steelworks.ops.jobs.hub.HubSettings;
@@ -73,6 +75,19 @@ class HubAccessTest {
             require(name, "hub-models = [\"acme/*\"]");
         }
         assertRefused(snapshot.toString(), "", "steel.access.read-roots");
+    }
+
+    @Test
+    void shouldCheckTheBaseOfAnAdapter(@TempDir Path elsewhere) throws IOException {
+        Path inside = TinyModel.write(folder.resolve("base"));
+        TinyLora.writeAdapter(folder.resolve("open"), inside, 1);
+        TinyLora.writeAdapter(folder.resolve("closed"), TinyModel.write(elsewhere), 1);
+
+        require("open", "");
+        require("open-run", "");
+        for (String model : List.of("closed", "closed-run", "closed-run/checkpoints/step-00000001")) {
+            assertRefused(model, "", "steel.access.read-roots");
+        }
     }
 
     @Test

@@ -1,0 +1,63 @@
+package org.steelworks.eval.inference;
+
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.gpu.vector.PackedWeights;
+
+/**
+ * The packed weights of a model without an adapter. All loaded models that read the same files share them, whatever their adapters
+ * are, and they are freed with the last of these. Safe for any thread.
+ *
+ * @param digest of the weights as fp32
+ */
+record PackedBase(PackedWeights weights, Digest128 digest) {
+    private static final Map<String, WeakReference<PackedBase>> LOADED = new HashMap<>();
+
+    /** The weights that are packed: an adapter's base, or else the source itself. */
+    static WeightSource baseOf(WeightSource source) {
+        return source instanceof AdaptedModel adapted ? adapted.base() : source;
+    }
+
+    /** Equal for sources that share their packed weights; empty for one that shares nothing. */
+    static String key(WeightSource source, boolean int8) throws IOException {
+        return baseOf(source) instanceof ModelImport files ? files.identity() + int8 : "";
+    }
+
+    static PackedBase of(ParameterTable table, WeightSource source, boolean int8) throws IOException {
+        String key = key(source, int8);
+        PackedBase base;
+        synchronized (LOADED) {
+            LOADED.values().removeIf(reference -> reference.get() == null);
+            base = LOADED.containsKey(key) ? LOADED.get(key).get() : null;
+        }
+        if (base == null) {
+            base = pack(table, baseOf(source), int8);
+        }
+        if (!key.isEmpty()) {
+            synchronized (LOADED) {
+                LOADED.put(key, new WeakReference<>(base));
+            }
+        }
+        return base;
+    }
+
+    private static PackedBase pack(ParameterTable table, WeightSource source, boolean int8) throws IOException {
+        PackedWeights weights = new PackedWeights(table, int8);
+        DigestStream digest = new DigestStream();
+        weights.fill((parameter, first, out) -> {
+            ByteBuffer filled = out.duplicate();
+            source.read(parameter, first, out);
+            digest.put(filled);
+        });
+        return new PackedBase(weights, digest.digest());
+    }
+}

@@ -1,0 +1,223 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+
+/** LoRA runs and PEFT folders as models. {@code LoraGoldenTest} compares the arithmetic with peft's. */
+class LoraCommandsTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @TempDir
+    private Path folder;
+
+    private Path base;
+
+    @BeforeEach
+    void writeBase() throws IOException {
+        base = TinyModel.write(folder.resolve("base"));
+        Files.writeString(folder.resolve("sft.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
+    }
+
+    @Test
+    void aRunItsAdapterAndItsMergedExportAreOneModel() throws IOException {
+        Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
+        Path run = folder.resolve("a-run");
+        assertThat(CliRun.of("export", run, "--out", folder.resolve("merged")).exitCode())
+                .isZero();
+
+        float[] logits = logits(run);
+        assertThat(logits).isEqualTo(logits(adapter)).isNotEqualTo(logits(base));
+        // merging rounds each weight to fp32 once more
+        assertThat(logits(folder.resolve("merged"))).containsExactly(logits, within(1e-4f));
+        assertThat(CliRun.of("export", base, "--adapter", "--out", folder.resolve("none"))
+                        .err())
+                .contains("is not a LoRA run");
+    }
+
+    @Test
+    void rankStabilizedScalingDividesByTheRootOfTheRank() throws IOException {
+        Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
+        float[] logits = logits(adapter);
+
+        configure(adapter, "{\"use_rslora\": true, \"lora_alpha\": 4, \"use_dora\": false, \"rank_pattern\": {}}");
+
+        assertThat(logits(adapter)).isEqualTo(logits);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {"use_dora": true}                     | use_dora is true (DoRA)
+                    {"modules_to_save": ["lm_head"]}       | modules_to_save is ["lm_head"]
+                    {"bias": "all"}                        | bias is "all"
+                    {"peft_type": "IA3"}                   | peft_type is "IA3"
+                    {"init_lora_weights": "pissa"}         | init_lora_weights is "pissa"
+                    {"alpha_pattern": {"q_proj": 1}}       | alpha_pattern is
+                    {"option_of_next_year": 1}             | option_of_next_year is 1
+                    {"r": 5}                               | is for another base model
+                    {"base_model_name_or_path": "/absent"} | the base model /absent
+                    """)
+    void anAdapterThatCannotBeComputedIsRefused(String keys, String reason) throws IOException {
+        Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
+        configure(adapter, keys);
+
+        assertThat(refusal(adapter)).contains(reason);
+        assertThatThrownBy(() -> read("{rank: 2}", "a"))
+                .isInstanceOf(RecipeException.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
+    void aBaseIsRecognizedByItsWeightsWhereverItIs() throws IOException {
+        Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
+        Path run = folder.resolve("a-run");
+        float[] logits = logits(run);
+        CliRun.of("export", run, "--out", folder.resolve("other"));
+
+        Files.move(base, folder.resolve("moved"));
+        assertThat(refusal(run)).contains("its base model is no longer in " + base);
+        Files.move(folder.resolve("other"), base);
+        assertThat(refusal(run)).contains("is for another base model");
+        assertThat(refusal(adapter)).contains("is for another base model");
+        assertThat(CliRun.of("export", run, "--out", folder.resolve("wrong")).err())
+                .contains("is for another base model");
+        Files.move(folder.resolve("moved"), run.resolve("start"));
+        assertThat(logits(run)).isEqualTo(logits);
+    }
+
+    @Test
+    void aLoraRunIsMergedIntoTheBaseOfTheNextRun() throws IOException {
+        Path first = TinyLora.writeRun(folder.resolve("first"), base, 1);
+        Path pretraining = Files.writeString(
+                folder.resolve("pretrain.yaml"),
+                "{kind: pretrain, model: {config: base/config.json, init: first}, lora: {rank: 2}, data: {train: [{path: shards}],"
+                        + " sequence_length: 8}, train: {steps: 1, global_batch: 1, micro_batch: 1}}");
+
+        for (Recipe recipe :
+                List.of(read("{rank: 2}", "first"), RunRecipes.reader().read(pretraining, Overrides.none()))) {
+            Path dir =
+                    Files.createDirectories(folder.resolve(recipe.spec().kind().key()));
+            ModelSource start = TuningRun.prepared(recipe.spec(), dir).model();
+
+            assertThat(start.spec().lora().rank()).isEqualTo(2);
+            assertThat(Path.of(start.init())).isEqualTo(dir.resolve("start"));
+            assertThat(logits(dir.resolve("start"))).containsExactly(logits(first), within(1e-4f));
+        }
+        assertThat(read("{rank: 0}", "first").spec().model().spec().hasLora()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {rank: 2, targets: [q_prj]}           | Did you mean q_proj?
+                    {rank: 2, targets: [layers.9.mlp.up_proj]} | names no linear layer
+                    {rank: 2, targets: lm_head}           | is the head
+                    {rank: 2, targets: [embed_tokens]}    | is the embedding
+                    {rank: 2, targets: []}                | is an empty list
+                    {alpha: 16}                           | without lora.rank
+                    """)
+    void aRecipeWithAWrongAdapterIsRefused(String lora, String reason) {
+        assertThatThrownBy(() -> read(lora, "base"))
+                .isInstanceOf(RecipeException.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
+    void onlyTheAttentionOfAMixtureIsAdapted() throws IOException {
+        Files.copy(TinyModel.golden("softmoe_v1_raw/config.json"), folder.resolve("config.json"));
+        String recipe =
+                "{kind: pretrain, model: {config: config.json%s}, lora: %s, data: {train: [{path: shards}], sequence_length: 8},"
+                        + " train: {steps: 1, global_batch: 1, micro_batch: 1}}";
+        BiFunction<String, String, Recipe> read = (init, lora) ->
+                RunRecipes.reader().read(recipe.formatted(init, lora), "recipe", folder, Overrides.none());
+
+        assertThat(read.apply(", init: m", "{rank: 2}")
+                        .spec()
+                        .model()
+                        .spec()
+                        .lora()
+                        .targets())
+                .containsExactly("k_proj", "o_proj", "q_proj", "v_proj");
+        assertThatThrownBy(() -> read.apply(", init: m", "{rank: 2, targets: [up_proj]}"))
+                .hasMessageContaining("mixtures");
+        assertThatThrownBy(() -> read.apply("", "{rank: 2}")).hasMessageContaining("without model.init");
+    }
+
+    @Test
+    void eachStageOfAPipelineHasItsOwnAdapterOrNone() {
+        String rest = "kind: sft, data: {train: [{path: sft.jsonl}]}, train: {global_batch: 1, micro_batch: 1}";
+        String text =
+                "{kind: pipeline, stages: [{%1$s, model: {init: base}, lora: {rank: 2}}, {%1$s, lora: {rank: 3}}, {%1$s}]}"
+                        .formatted(rest);
+
+        Recipe pipeline = RunRecipes.reader().read(text, "pipeline", folder, Overrides.none());
+
+        assertThat(pipeline.stages())
+                .extracting(
+                        stage -> Optional.ofNullable(stage.spec().model().spec().lora())
+                                .map(LoraSpec::rank)
+                                .orElse(0))
+                .containsExactly(2, 3, 0);
+        assertThat(pipeline.stages().get(2).resolvedYaml()).doesNotContain("lora:");
+        assertThat(RunRecipes.reader()
+                        .read(pipeline.resolvedYaml(), "again", folder, Overrides.none())
+                        .stages()
+                        .get(1)
+                        .spec())
+                .isEqualTo(pipeline.stages().get(1).spec());
+    }
+
+    private Recipe read(String lora, String init) {
+        String text =
+                "{kind: sft, model: {init: %s}, lora: %s, data: {train: [{path: sft.jsonl}]}, train: {global_batch: 1, micro_batch: 1}}";
+        return RunRecipes.reader().read(text.formatted(init, lora), "recipe", folder, Overrides.none());
+    }
+
+    private static void configure(Path adapter, String keys) throws IOException {
+        File file = adapter.resolve(PeftConfig.FILE).toFile();
+        JSON.writeValue(file, ((ObjectNode) JSON.readTree(file)).setAll((ObjectNode) JSON.readTree(keys)));
+    }
+
+    private static String refusal(Path model) {
+        CliRun run = CliRun.of("generate", "--model", model, "--prompt", "a", "--max-new-tokens", 1);
+        assertThat(run.exitCode()).isNotZero();
+        assertThat(run.err()).hasLineCount(1).doesNotContain("Exception");
+        return run.err();
+    }
+
+    private static float[] logits(Path path) throws IOException {
+        try (LanguageModel model = LanguageModel.load(path, null, ModelDevice.cpu(1))) {
+            return model.nextTokenLogits(new int[] {5, 9, 200}, () -> false);
+        }
+    }
+}

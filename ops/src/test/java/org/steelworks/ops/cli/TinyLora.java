@@ -1,0 +1,71 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.steelworks.checkpoint.bucket.BucketGroup;
+import org.steelworks.checkpoint.bucket.BucketGroupWriter;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+
+/** LoRA runs on {@link TinyModel}, with random adapters. */
+public final class TinyLora {
+    private TinyLora() {}
+
+    /** Writes a run's folder with one checkpoint of rank 4 and alpha 8 on all linear layers. */
+    public static Path writeRun(Path run, Path base, long seed) throws IOException {
+        ModelSpec plain = ModelImport.readSpec(base);
+        ModelSpec model = plain.withLora(LoraSpec.onAll(plain, 4, 8));
+        DirectoryStore store = new DirectoryStore(run.resolve("checkpoints"));
+        Random random = new Random(seed);
+        BucketGroup group = new BucketGroupWriter(store)
+                .write(1, "node/w0", BucketPlan.of(ParameterTable.of(model)).buckets(), (bucket, use) -> {
+                    ByteBuffer values = AlignedBuffers.allocate(DType.F32, bucket.length());
+                    while (values.hasRemaining()) {
+                        values.putFloat((float) (0.1 * random.nextGaussian()));
+                    }
+                    values.flip();
+                    use.with(values.duplicate(), values.duplicate(), values.duplicate());
+                });
+        CheckpointFacts facts = new CheckpointFacts(
+                "recipe-a",
+                new Fingerprint(Map.of("threads", "1")),
+                1,
+                1,
+                "{\"segments\":[]}",
+                8,
+                model,
+                null,
+                AdaptedModel.identify(base, plain));
+        new CheckpointPublisher(store, 1).publish(facts, List.of(group));
+        RunTokenizer.copy(base, run);
+        Files.writeString(run.resolve(StepLedgerFile.FILE), "");
+        return run;
+    }
+
+    /** The same as a PEFT folder. */
+    public static Path writeAdapter(Path folder, Path base, long seed) throws IOException {
+        Path run = writeRun(folder.resolveSibling(folder.getFileName() + "-run"), base, seed);
+        CliRun export = CliRun.of("export", run, "--adapter", "--out", folder);
+        assertThat(export.exitCode()).as(export.err()).isZero();
+        return folder;
+    }
+}

@@ -1,0 +1,49 @@
+package org.steelworks.ops.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelSize;
+import org.steelworks.ops.cli.TinyLora;
+import org.steelworks.ops.cli.TinyModel;
+
+class ModelRegistryTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void adaptersOfOneBaseNeedItsMemoryOnce() throws IOException {
+        Path base = TinyModel.write(folder.resolve("base"));
+        List<ModelRegistry.Place> places = List.of(
+                new ModelRegistry.Place("base", base, null),
+                new ModelRegistry.Place("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null),
+                new ModelRegistry.Place("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null));
+        long memory = 0;
+        try (ModelRegistry roomy =
+                new ModelRegistry(places, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
+            for (ModelRegistry.Place place : places) {
+                ModelSize size = roomy.lease(place.name())
+                        .toCompletableFuture()
+                        .join()
+                        .model()
+                        .size();
+                // two full sequences in work, and one in the prefix cache
+                memory += size.weightBytes() + 3 * size.cacheBytes(size.spec().maxPositions());
+                memory -= place.path().equals(base) ? 0 : size.shared().bytes();
+            }
+        }
+
+        try (ModelRegistry tight =
+                new ModelRegistry(places, new ModelRegistry.Settings(ModelDevice.cpu(1), memory, 1, 1))) {
+            places.forEach(place ->
+                    tight.lease(place.name()).toCompletableFuture().join().close());
+
+            assertThat(places).allMatch(place -> tight.loaded(place.name()).isPresent());
+        }
+    }
+}
