@@ -34,6 +34,7 @@ import org.steelworks.ops.cli.data.PackCommand;
 import org.steelworks.ops.cli.data.PrepareCommand;
 import org.steelworks.ops.cli.data.TokenizeCommand;
 import org.steelworks.ops.cli.data.TokenizerCommand;
+import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.lab.BenchCommand;
 import org.steelworks.ops.cli.lab.DrillCommand;
 import org.steelworks.ops.cli.lab.LabCommand;
@@ -63,6 +64,7 @@ final class Subcommands {
     private static Map<String, Class<?>> classes() {
         Map<String, Class<?>> classes = new LinkedHashMap<>();
         classes.put("quickstart", QuickstartCommand.class);
+        classes.put("finetune", FinetuneCommand.class);
         classes.put("doctor", DoctorCommand.class);
         classes.put("plan", PlanCommand.class);
         classes.put("prepare", PrepareCommand.class);

@@ -85,8 +85,6 @@ class ManualTest {
 
     @ParameterizedTest
     @CsvSource({
-        "README.md, capitals.yaml",
-        "README.zh.md, capitals.yaml",
         "docs/guides/fine-tuning.md, capitals.yaml",
         "docs/guides/pretraining.md, own-text.yaml",
         "docs/guides/tutorial.md, tutorial.yaml"

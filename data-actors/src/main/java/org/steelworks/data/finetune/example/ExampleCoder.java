@@ -318,7 +318,7 @@ final class ExampleCoder {
     }
 
     /** Of its first question: who asks the same in another way or goes on in another way asks the same. */
-    private static long question(Talk talk) {
+    static long question(Talk talk) {
         return talk.messages().stream()
                 .filter(ExampleReader::isQuestion)
                 .findFirst()

@@ -175,8 +175,12 @@ public final class DataCommand implements Runnable {
     @Command(
             name = "example",
             description = {
-                "Write a sample fine-tuning dataset about the quickstart's corpus, with recipes that train"
-                        + " the quickstart's model on it.",
+                "Write a sample fine-tuning dataset.",
+                "The task orders turns free-text orders into JSON, and is meant for a pretrained model. The task chat"
+                        + " asks about the quickstart's corpus, and has recipes for the quickstart's model.",
+                "",
+                "steel data example --task orders cafe",
+                "steel finetune HuggingFaceTB/SmolLM2-135M-Instruct --data cafe/orders.csv --out cafe/sft",
                 "",
                 "steel quickstart",
                 "steel data example chat",
@@ -185,13 +189,32 @@ public final class DataCommand implements Runnable {
             mixinStandardHelpOptions = true)
     int example(
             @Option(
+                            names = "--task",
+                            paramLabel = "T",
+                            defaultValue = "chat",
+                            description = "The dataset: orders or chat (default: ${DEFAULT-VALUE}).")
+                    String task,
+            @Option(
                             names = "--model",
                             paramLabel = "M",
                             defaultValue = QUICKSTART_RUN,
-                            description = "Base model: a folder or Hugging Face Hub name (default: ${DEFAULT-VALUE}).")
+                            description =
+                                    "Base model of the task chat: a folder or Hugging Face Hub name (default: ${DEFAULT-VALUE}).")
                     Path model,
             @Parameters(paramLabel = "D", description = "Output folder. It is created if necessary.") Path dir)
             throws IOException {
+        if (task.equals("orders")) {
+            if (!model.equals(Path.of(QUICKSTART_RUN))) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "--task orders writes no recipe: give the model to steel finetune instead of --model");
+            }
+            ExampleFolder.writeOrders(dir).forEach(spec.commandLine().getOut()::println);
+            return 0;
+        }
+        if (!task.equals("chat")) {
+            throw new CommandFailure(CommandFailure.USAGE, "--task " + task + " is unknown: give orders or chat");
+        }
         Optional<HubName> name = model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.onHub(model);
         List<Path> written = name.isPresent() ? ExampleFolder.write(dir, name.get()) : ExampleFolder.write(dir, model);
         written.forEach(spec.commandLine().getOut()::println);

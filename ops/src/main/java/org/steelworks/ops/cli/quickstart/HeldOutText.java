@@ -13,7 +13,7 @@ import java.util.List;
  * Splits cleaned documents into training text and held-out text. Passages are held out evenly from the whole text: short
  * documents as a whole, and the ends of long ones. A text that is a single document is therefore split too.
  */
-final class HeldOutText {
+public final class HeldOutText {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final double MOST_SHARE = 0.05;
     /** Enough for a stable loss, and little enough to validate often. */
@@ -26,7 +26,7 @@ final class HeldOutText {
     private HeldOutText() {}
 
     /** Writes both files, with one {@code {"text"}} per line. The held-out file is empty for a text of a few words. */
-    static void split(List<Path> documents, Path training, Path heldOut) throws IOException {
+    public static void split(List<Path> documents, Path training, Path heldOut) throws IOException {
         long bytes = 0;
         for (Path file : documents) {
             bytes += Files.size(file);

@@ -88,6 +88,9 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
                         tokens,
                         enough),
                 "For better results, start from a pretrained model (a 270 MB download that knows mainly English):",
+                "  " + steel() + " finetune " + OwnTextRecipe.PRETRAINED + " --data " + shown(dir.resolve("clean"))
+                        + " --out " + shown(dir.resolve("finetuned")),
+                "Or do the same step by step, with a recipe that you can edit:",
                 "  " + steel() + " pack --in " + shown(dir.resolve("clean")) + " --tokenizer "
                         + OwnTextRecipe.PRETRAINED + " --block " + (OwnTextRecipe.PRETRAINED_SEQUENCE + 1) + " --out "
                         + shown(dir.resolve("pretrained-shards")),

@@ -39,7 +39,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** Training on an embedded cluster of this machine, followed on the console. */
-final class LocalTraining {
+public final class LocalTraining {
     @Option(
             names = "--workers",
             paramLabel = "N",
@@ -63,7 +63,7 @@ final class LocalTraining {
     private boolean succeeded;
 
     /** What the options change in the recipe. */
-    List<String> overrides() {
+    public List<String> overrides() {
         List<String> overrides = new ArrayList<>();
         if (workers != null) {
             overrides.add("cluster.workers.min=" + workers);
@@ -90,7 +90,7 @@ final class LocalTraining {
      * @throws CommandFailure when the folder holds another run, or the run fails
      * @throws DeviceMissingException when this machine has no device as the recipe wants
      */
-    int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+    public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
         RunThreads there = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, there);
         String refusal =
@@ -177,7 +177,7 @@ final class LocalTraining {
     }
 
     /** Whether the last run came to its end, and was not stopped before. */
-    boolean succeeded() {
+    public boolean succeeded() {
         return succeeded;
     }
 

@@ -8,13 +8,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.ops.jobs.corpus.CafeOrders;
 import org.steelworks.ops.jobs.corpus.ChatExamples;
 import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
 
 /** A folder in which a newcomer tries fine-tuning: examples, a recipe for each way to learn from them, and one for all of them in a row. */
 public final class ExampleFolder {
     private static final List<String> RECIPES = List.of("sft.yaml", "dpo.yaml", "grpo.yaml", "pipeline.yaml");
+
+    private static final String REWARD = "reward.py";
 
     private ExampleFolder() {}
 
@@ -37,13 +41,33 @@ public final class ExampleFolder {
         return written(dir, model.toString());
     }
 
-    private static List<Path> written(Path dir, String start) throws IOException {
-        List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
-        for (Path recipe : recipes) {
-            if (Files.exists(recipe)) {
-                throw new FileAlreadyExistsException(recipe + ": already exists; remove it, or name another folder");
+    /**
+     * Writes the café orders of the fine-tuning guide and their reward program, and returns the files.
+     *
+     * @throws FileAlreadyExistsException where one of them exists
+     */
+    public static List<Path> writeOrders(Path dir) throws IOException {
+        List<Path> files = Stream.of("orders.csv", "corrections.jsonl", "corrections-test.jsonl", REWARD)
+                .map(dir::resolve)
+                .toList();
+        requireNew(files);
+        Files.createDirectories(dir);
+        CafeOrders.write(dir, QuickstartCorpus.DEFAULT_SEED);
+        Files.writeString(dir.resolve(REWARD), text(REWARD));
+        return files;
+    }
+
+    private static void requireNew(List<Path> files) throws FileAlreadyExistsException {
+        for (Path file : files) {
+            if (Files.exists(file)) {
+                throw new FileAlreadyExistsException(file + ": already exists; remove it, or name another folder");
             }
         }
+    }
+
+    private static List<Path> written(Path dir, String start) throws IOException {
+        List<Path> recipes = RECIPES.stream().map(dir::resolve).toList();
+        requireNew(recipes);
         Files.createDirectories(dir);
         ChatExamples.write(dir, QuickstartCorpus.DEFAULT_SEED);
         List<Path> written = new ArrayList<>();

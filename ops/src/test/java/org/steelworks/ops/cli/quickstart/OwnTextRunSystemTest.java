@@ -87,6 +87,8 @@ class OwnTextRunSystemTest {
                 .anyMatch(line -> line.startsWith("  Steps: ") && line.contains("ends early"))
                 .anyMatch(line -> line.contains("too small to train a useful model from scratch"))
                 .anyMatch(line -> line.contains(" train " + folder.resolve("mine/pretrained.yaml")))
+                .anyMatch(
+                        line -> line.contains(" finetune ") && line.contains(" --data " + folder.resolve("mine/clean")))
                 .anyMatch(line -> line.startsWith("Loss on held-out text"));
         Path mine = folder.resolve("mine");
         JsonNode summary =

@@ -1,0 +1,168 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.text.chat.PlainKeys;
+
+/** Decides which columns of a table are the prompt and the answer, where their names are not the usual ones. */
+final class ColumnRule {
+    private static final Pattern METADATA = Pattern.compile("(.*_)?(id|uuid|guid|idx|index|url|uri)|unnamed.*|#|no\\.?"
+            + "|row|split|meta|metadata|timestamp|(created|updated)(_at)?|license|序号|编号");
+
+    /** These describe a document, but next to other columns they may be a prompt or an answer. */
+    private static final Pattern ABOUT_DOCUMENT =
+            Pattern.compile("title|source|author|date|lang|language|file|filename|path|标题|来源|作者");
+
+    private static final Pattern DOCUMENT = Pattern.compile("text|content|body|document|文本|正文|内容");
+
+    private static final Pattern ANSWER = Pattern.compile("(.*_)?(answer|output|response|target|tgt|labels?|class"
+            + "|category|intent|sentiment|summary|translation|corrected|rewritten|result)(_text|_name)?"
+            + "|标签|类别|分类|摘要|译文|答案|回答|输出");
+
+    /** A question cannot be answered without these, and the reader of the usual formats leaves them out. */
+    private static final Pattern CONTEXT = Pattern.compile("passage|paragraph|options|choices|(option_)?[a-e]");
+
+    /** A column that is empty more often would make too many rows invalid. */
+    private static final double MIN_FILLED = 0.95;
+
+    /** A text is at least this many times as long as the values that are derived from it. */
+    private static final double LONGER = 2;
+
+    private record Column(String name, double meanLength, long distinct, boolean nested, boolean counts) {
+        boolean is(Pattern names) {
+            return names.matcher(PlainKeys.plain(name)).matches();
+        }
+    }
+
+    /**
+     * The columns by role, as {@code data.fields} takes them.
+     *
+     * @param prompt for documents, the column with their text; null if no column has text
+     * @param answer null for documents
+     */
+    record Roles(String prompt, String answer) {}
+
+    private ColumnRule() {}
+
+    /** Whether the rows have a passage or answer options in columns of their own. */
+    static boolean hasContext(List<JsonNode> rows) {
+        return columns(rows).stream().anyMatch(column -> column.is(CONTEXT));
+    }
+
+    /** @param answer the column that the user named, or null */
+    static Roles of(List<JsonNode> rows, String answer) {
+        List<Column> all = columns(rows);
+        List<Column> columns = informative(all);
+        if (answer != null) {
+            List<Column> others = columns.stream()
+                    .filter(column -> !PlainKeys.plain(column.name()).equals(PlainKeys.plain(answer)))
+                    .toList();
+            return new Roles(others.isEmpty() ? null : template(others), answer);
+        }
+        List<Column> content =
+                columns.stream().filter(column -> !column.is(ABOUT_DOCUMENT)).toList();
+        if (content.size() == 1 && content.get(0).is(DOCUMENT)) {
+            return new Roles(content.get(0).name(), null);
+        }
+        if (columns.size() < 2) {
+            return new Roles(columns.isEmpty() ? null : columns.get(0).name(), null);
+        }
+        List<Column> named =
+                columns.stream().filter(column -> column.is(ANSWER)).toList();
+        if (!named.isEmpty() && named.size() < columns.size()) {
+            // label and label_text say the same, so neither may be in the prompt
+            List<Column> prompt =
+                    columns.stream().filter(column -> !named.contains(column)).toList();
+            Column longest = Collections.max(named, Comparator.comparingDouble(Column::meanLength));
+            return new Roles(template(prompt), template(List.of(longest)));
+        }
+        return byContent(columns, rows.size());
+    }
+
+    private static Roles byContent(List<Column> columns, int rows) {
+        Column first = columns.get(0);
+        List<Column> rest = columns.subList(1, columns.size());
+        if (rest.stream().allMatch(column -> LONGER * column.meanLength() <= first.meanLength())) {
+            return new Roles(template(List.of(first)), template(rest));
+        }
+        Column last = columns.get(columns.size() - 1);
+        if (columns.size() == 2 && isClass(first, rows) && !isClass(last, rows)) {
+            return new Roles(template(rest), template(List.of(first)));
+        }
+        return new Roles(template(columns.subList(0, columns.size() - 1)), template(List.of(last)));
+    }
+
+    private static boolean isClass(Column column, int rows) {
+        return 3 * column.distinct() <= rows;
+    }
+
+    private static List<Column> informative(List<Column> all) {
+        List<Column> columns = all.stream()
+                .filter(column -> !column.is(METADATA) && !column.counts())
+                .toList();
+        // a constant answer stays, so that it is refused as such
+        List<Column> varying = columns.stream()
+                .filter(column -> column.distinct() > 1 || column.is(ANSWER))
+                .toList();
+        return varying.size() >= 2 ? varying : columns;
+    }
+
+    private static String template(List<Column> columns) {
+        if (columns.size() == 1) {
+            return columns.get(0).nested()
+                    ? "{" + columns.get(0).name() + "}"
+                    : columns.get(0).name();
+        }
+        return columns.stream()
+                .map(column -> column.name() + ": {" + column.name() + "}")
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static List<Column> columns(List<JsonNode> rows) {
+        Map<String, List<JsonNode>> values = new LinkedHashMap<>();
+        for (JsonNode row : rows) {
+            for (Map.Entry<String, JsonNode> field : row.properties()) {
+                List<JsonNode> cells = values.computeIfAbsent(field.getKey(), name -> new ArrayList<>());
+                if (!field.getValue().isNull() && !text(field.getValue()).isBlank()) {
+                    cells.add(field.getValue());
+                }
+            }
+        }
+        List<Column> columns = new ArrayList<>();
+        values.forEach((name, cells) -> {
+            // one empty cell does not disqualify a column of a small table
+            if (!cells.isEmpty() && cells.size() >= Math.min(rows.size() - 1, MIN_FILLED * rows.size())) {
+                List<String> texts = cells.stream().map(ColumnRule::text).toList();
+                columns.add(new Column(
+                        name,
+                        texts.stream().mapToInt(String::length).average().orElse(0),
+                        texts.stream().distinct().count(),
+                        cells.stream().anyMatch(JsonNode::isContainerNode),
+                        values.size() > 2 && isRowNumber(texts)));
+            }
+        });
+        return columns;
+    }
+
+    private static boolean isRowNumber(List<String> texts) {
+        long previous = -1;
+        for (String text : texts) {
+            if (!text.matches("[0-9]{1,18}") || Long.parseLong(text) <= previous) {
+                return false;
+            }
+            previous = Long.parseLong(text);
+        }
+        return true;
+    }
+
+    private static String text(JsonNode value) {
+        return value.isContainerNode() ? value.toString() : value.asText();
+    }
+}

@@ -1,0 +1,218 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.row.Example;
+import org.steelworks.data.pack.DocumentTexts;
+import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.JsonRow;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.Turns;
+
+/**
+ * What a user's files hold, found without a recipe.
+ *
+ * @param fields for {@code data.fields}; for documents in a table, the prompt is the column with their text
+ */
+public record DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
+    private static final Pattern TABLE =
+            Pattern.compile("(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)(\\.(gz|zst|bz2|xz|zip))?");
+
+    /** The sample has between half of this and this many rows, spread evenly, because files are often sorted. */
+    private static final int SAMPLE_ROWS = 512;
+
+    /** The kinds of data. */
+    public enum Content {
+        QUESTIONS,
+        CONVERSATIONS,
+        PAIRS,
+        DOCUMENTS
+    }
+
+    public DataLayout {
+        paths = List.copyOf(paths);
+        fields = Map.copyOf(fields);
+    }
+
+    /**
+     * Reads the files.
+     *
+     * @param named the columns that the user named
+     * @param rewarded whether the rows are prompts for a reward function, which need no answer
+     */
+    public static DataLayout of(List<Path> paths, Map<FieldRole, String> named, boolean rewarded) throws IOException {
+        ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, named).spec();
+        List<RawLine> lines = sample(spec);
+        List<JsonNode> rows = lines.stream()
+                .map(line -> JsonRow.of(line, ReadingRules.CORRECTED).object())
+                .filter(Objects::nonNull)
+                .toList();
+        Optional<Content> known = known(spec, lines, rewarded ? RunKind.GRPO : RunKind.SFT);
+        boolean incomplete =
+                named.isEmpty() && known.equals(Optional.of(Content.QUESTIONS)) && ColumnRule.hasContext(rows);
+        if (known.isPresent() && !incomplete) {
+            return new DataLayout(paths, known.get(), named);
+        }
+        if (named.isEmpty() && !isTables(spec)) {
+            return new DataLayout(paths, Content.DOCUMENTS, Map.of());
+        }
+        ColumnRule.Roles roles = ColumnRule.of(rows, named.get(FieldRole.ANSWER));
+        if (roles.prompt() == null || isFaulty(rows, roles, named)) {
+            // the reader says what is wrong with the rows
+            return new DataLayout(paths, Content.QUESTIONS, named);
+        }
+        Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
+        fields.put(FieldRole.PROMPT, roles.prompt());
+        if (roles.answer() != null) {
+            fields.put(FieldRole.ANSWER, roles.answer());
+        }
+        fields.putAll(named);
+        boolean documents = roles.answer() == null && named.isEmpty() && !rewarded;
+        return new DataLayout(paths, documents ? Content.DOCUMENTS : Content.QUESTIONS, fields);
+    }
+
+    /** Questions without answers and damaged conversations are not documents. */
+    private static boolean isFaulty(List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> named) {
+        boolean asks = Turns.QUESTIONS.contains(PlainKeys.plain(roles.prompt()));
+        return named.isEmpty()
+                && ((roles.answer() == null && asks)
+                        || PlainKeys.of(rows.get(0)).hasAny(Turns.LISTS));
+    }
+
+    /** The files as the examples of a recipe. */
+    ExamplesSpec spec() {
+        return new ExamplesSpec(
+                paths.stream()
+                        .map(path -> new ExamplesSpec.Source(path.toString(), 1, ExamplesSpec.Learn.ANSWERS))
+                        .toList(),
+                List.of(),
+                0,
+                "auto",
+                fields,
+                ExamplesSpec.QWEN,
+                null,
+                "text",
+                ExamplesSpec.TooLong.DROP,
+                false,
+                0,
+                0);
+    }
+
+    /**
+     * Passes on the text of each document.
+     *
+     * @return the number of rows and files that have no text
+     */
+    public long forEachDocument(Consumer<String> texts) throws IOException {
+        if (fields.isEmpty()) {
+            DocumentTexts documents = DocumentTexts.in(paths);
+            documents.forEach(texts, (bytes, total) -> {});
+            return documents.rejected();
+        }
+        AtomicLong without = new AtomicLong();
+        ExamplesSpec spec = spec();
+        for (Path file : files(spec)) {
+            ExampleFiles.open(spec, file).forEach(line -> {
+                JsonNode row = JsonRow.of(line, ReadingRules.CORRECTED).object();
+                String text = row == null
+                        ? ""
+                        : row.path(fields.get(FieldRole.PROMPT)).asText("");
+                if (text.isBlank()) {
+                    without.incrementAndGet();
+                } else {
+                    texts.accept(text);
+                }
+            });
+        }
+        return without.get();
+    }
+
+    /** The content of most rows, if the reader of the usual formats accepts them. */
+    private static Optional<Content> known(ExamplesSpec spec, List<RawLine> lines, RunKind kind) {
+        Map<Content, Integer> counts = new EnumMap<>(Content.class);
+        RowReader pairs = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
+        RowReader others = new RowReader(spec, kind, AnswerKeyRule.NONE);
+        for (RawLine line : lines) {
+            ExampleSplit.example(pairs, line)
+                    .filter(pair -> kind == RunKind.SFT && !spec.fields().containsKey(FieldRole.ANSWER))
+                    .or(() -> ExampleSplit.example(others, line))
+                    .ifPresent(example -> counts.merge(content(example), 1, Integer::sum));
+        }
+        int valid = counts.values().stream().mapToInt(Integer::intValue).sum();
+        return counts.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .filter(most -> 2 * valid > lines.size())
+                .map(Map.Entry::getKey);
+    }
+
+    private static Content content(Example example) {
+        return switch (example.format()) {
+            case PREFERENCE -> Content.PAIRS;
+            case MESSAGES, SHAREGPT -> Content.CONVERSATIONS;
+            case ALPACA, PROMPT -> Content.QUESTIONS;
+        };
+    }
+
+    private static boolean isTables(ExamplesSpec spec) throws IOException {
+        List<Path> files = files(spec);
+        return !files.isEmpty() && files.stream().allMatch(DataLayout::isTable);
+    }
+
+    private static boolean isTable(Path file) {
+        return TABLE.matcher(file.getFileName().toString()).matches();
+    }
+
+    /** Empty if a folder has no file of rows. */
+    private static List<Path> files(ExamplesSpec spec) throws IOException {
+        try {
+            return ExampleFiles.train(spec).stream()
+                    .flatMap(source -> source.paths().stream())
+                    .toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+    }
+
+    private static List<RawLine> sample(ExamplesSpec spec) throws IOException {
+        List<RawLine> sample = new ArrayList<>();
+        AtomicLong seen = new AtomicLong();
+        AtomicLong stride = new AtomicLong(1);
+        for (Path file : files(spec)) {
+            try {
+                ExampleFiles.open(spec, file).forFirst(isTable(file) ? Long.MAX_VALUE : SAMPLE_ROWS, line -> {
+                    if (seen.getAndIncrement() % stride.get() == 0) {
+                        sample.add(line);
+                    }
+                    if (sample.size() == SAMPLE_ROWS) {
+                        for (int i = SAMPLE_ROWS - 1; i > 0; i -= 2) {
+                            sample.remove(i);
+                        }
+                        stride.set(2 * stride.get());
+                    }
+                });
+            } catch (DamagedInput e) {
+                // any other file is read as a document later
+                if (isTable(file)) {
+                    throw e;
+                }
+            }
+        }
+        return sample;
+    }
+}

@@ -1,0 +1,253 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.row.Example;
+import org.steelworks.data.finetune.row.ExampleReader;
+import org.steelworks.data.finetune.row.FieldUse;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.read.input.RowFile;
+import org.steelworks.data.read.record.JsonRow;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.text.chat.ChatMessage;
+
+/**
+ * Copies a user's examples into a shuffled training file and a held-out file, without duplicates. It needs no tokenizer,
+ * and keeps only hashes in memory.
+ *
+ * @param report which files and fields were read, and which rows were left out
+ * @param train number of training examples
+ * @param heldOut number of held-out examples
+ */
+public record ExampleSplit(List<String> report, int train, int heldOut) {
+    public static final String TRAIN = "train.jsonl";
+    public static final String HELD_OUT = "held-out.jsonl";
+
+    /** With more invalid rows, the files are probably not read as they were meant. */
+    private static final double MAX_INVALID = 0.1;
+
+    /** A conversation up to its last answer, and that answer; it is empty for a prompt without one. */
+    public record Question(List<ChatMessage> prompt, String answer) {
+        static Question of(Example example) {
+            List<ChatMessage> messages = example.talk().messages();
+            if (example instanceof Example.Pair pair) {
+                return new Question(messages, pair.chosen().text());
+            }
+            if (example instanceof Example.Prompt prompt) {
+                JsonNode answer = prompt.fields().path("answer");
+                return new Question(messages, answer.isContainerNode() ? answer.toString() : answer.asText(""));
+            }
+            int last = messages.size() - 1;
+            return new Question(messages.subList(0, last), messages.get(last).text());
+        }
+    }
+
+    /**
+     * Writes {@link #TRAIN} and {@link #HELD_OUT} into a folder.
+     *
+     * @throws IllegalArgumentException if a model cannot learn from the examples
+     */
+    public static ExampleSplit write(DataLayout layout, RunKind kind, Path folder) throws IOException {
+        Path spool = folder.resolve("rows.tmp");
+        try (FileChannel file = FileChannel.open(
+                spool,
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE)) {
+            Collected all = new Collected(layout.spec(), kind, file);
+            all.read();
+            HoldOutRule.Sides sides = HoldOutRule.split(all.rows.values());
+            all.check(sides);
+            copy(file, sides.train(), folder.resolve(TRAIN));
+            copy(file, sides.heldOut(), folder.resolve(HELD_OUT));
+            return new ExampleSplit(
+                    all.report(), sides.train().size(), sides.heldOut().size());
+        }
+    }
+
+    /** The questions of a recipe's validation files. Those with tools are left out. */
+    public static List<Question> questions(ExamplesSpec spec, RunKind kind) throws IOException {
+        RowReader reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
+        List<Question> questions = new ArrayList<>();
+        for (ExampleFiles source : ExampleFiles.validation(spec)) {
+            for (Path path : source.paths()) {
+                ExampleFiles.open(spec, path).forEach(line -> example(reader, line)
+                        .filter(example -> example.talk().tools() == null)
+                        .ifPresent(example -> questions.add(Question.of(example))));
+            }
+        }
+        return questions;
+    }
+
+    static Optional<Example> example(RowReader reader, RawLine line) {
+        List<Example> found = new ArrayList<>();
+        reader.read(line, (example, row) -> {
+            found.add(example);
+            return null;
+        });
+        return found.stream().findFirst();
+    }
+
+    private static void copy(FileChannel from, List<HoldOutRule.Row> rows, Path to) throws IOException {
+        try (FileChannel out = FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            for (HoldOutRule.Row row : rows) {
+                for (long done = 0; done < row.bytes(); ) {
+                    done += from.transferTo(row.offset() + done, row.bytes() - done, out);
+                }
+            }
+        }
+    }
+
+    /** The valid rows of all files, in a temporary file. */
+    private static final class Collected {
+        private final ExamplesSpec spec;
+        private final RunKind kind;
+        private final RowReader reader;
+        private final FileChannel spool;
+        private final ExampleTally tally = new ExampleTally();
+        private final Map<Long, HoldOutRule.Row> rows = new LinkedHashMap<>();
+
+        /** At most two, which is enough to know that they differ. */
+        private final Set<String> answers = new HashSet<>();
+
+        private long duplicates;
+        private String firstInvalid = "";
+
+        Collected(ExamplesSpec spec, RunKind kind, FileChannel spool) {
+            this.spec = spec;
+            this.kind = kind;
+            this.reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
+            this.spool = spool;
+        }
+
+        void read() throws IOException {
+            for (ExampleFiles source : ExampleFiles.train(spec)) {
+                source.notes().forEach(tally::note);
+                for (Path path : source.paths()) {
+                    RowFile file = ExampleFiles.open(spec, path);
+                    file.forEach(line -> read(file, line));
+                    file.notes().forEach(note -> tally.note(path + ": " + note));
+                }
+            }
+        }
+
+        private void read(RowFile file, RawLine line) throws IOException {
+            List<Example> usable = new ArrayList<>();
+            Outcome outcome = reader.read(line, (example, row) -> {
+                List<FieldUse> uses = row.uses((use, text) -> true);
+                if (example.undesirable()) {
+                    return new Outcome.LeftOut(line.number(), example.format(), Outcome.Cause.UNDESIRABLE, 0, uses);
+                }
+                usable.add(example);
+                return new Outcome.Used(line.number(), example.format(), List.of(), null, 0, 0, List.of(), uses);
+            });
+            tally.add(file.path().getFileName().toString(), file.path(), outcome);
+            if (outcome instanceof Outcome.SetAside row && firstInvalid.isEmpty()) {
+                firstInvalid = InputReport.visible(SetAsideFile.place(file, row));
+            }
+            for (Example example : usable) {
+                add(example, line);
+            }
+        }
+
+        private void add(Example example, RawLine line) throws IOException {
+            Question question = Question.of(example);
+            String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"));
+            String rejected =
+                    example instanceof Example.Pair pair ? pair.rejected().text() : "";
+            // unlike QuestionHash, this tells apart rows that differ in letter case
+            byte[] content =
+                    String.join("\0", prompt, question.answer(), rejected).getBytes(StandardCharsets.UTF_8);
+            long whole = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
+            if (rows.containsKey(whole)) {
+                duplicates++;
+                return;
+            }
+            for (ChatMessage message : example.talk().messages()) {
+                if (answers.size() < 2 && ExampleReader.isAnswer(message)) {
+                    answers.add(message.text().strip());
+                }
+            }
+            if (answers.size() < 2) {
+                answers.add(question.answer().strip());
+            }
+            JsonNode row = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList)
+                    .object();
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(row + "\n");
+            rows.put(
+                    whole,
+                    new HoldOutRule.Row(
+                            ExampleCoder.question(example.talk()),
+                            QuestionHash.of(prompt),
+                            whole,
+                            spool.position(),
+                            bytes.remaining()));
+            while (bytes.hasRemaining()) {
+                spool.write(bytes);
+            }
+        }
+
+        void check(HoldOutRule.Sides sides) {
+            ExampleCounts counts = tally.counts();
+            if (counts.bad() > MAX_INVALID * counts.rows()) {
+                throw new IllegalArgumentException(counts.bad() + " of " + counts.rows()
+                        + " rows are not valid examples: fix them, or name the columns with --prompt and --answer."
+                        + " The first: " + firstInvalid);
+            }
+            String unknown = RefusalRule.unknownColumn(spec.fields(), counts.input());
+            if (!unknown.isEmpty()) {
+                throw new IllegalArgumentException(unknown.replace(FieldRole.SECTION, "--"));
+            }
+            if (sides.prompts() < HoldOutRule.MIN_EXAMPLES || sides.heldOut().isEmpty()) {
+                throw new IllegalArgumentException("the data has " + sides.prompts()
+                        + (sides.prompts() == 1 ? " example" : " examples")
+                        + " with different prompts, which is too few"
+                        + " to train on and to hold some out: give at least " + HoldOutRule.MIN_EXAMPLES
+                        + ", and preferably 100 or more");
+            }
+            if (answers.size() == 1 && kind != RunKind.GRPO) {
+                String answer = answers.iterator().next();
+                throw new IllegalArgumentException("every example has the answer \""
+                        + InputReport.visible(answer.length() > 60 ? answer.substring(0, 60) + "…" : answer)
+                        + "\", so the model would learn to say only that: add examples with other answers, or name the"
+                        + " right column with --answer");
+            }
+        }
+
+        List<String> report() {
+            ExampleCounts counts = tally.counts();
+            List<String> lines = new ArrayList<>();
+            for (String line : counts.input().lines()) {
+                lines.add(line.replace("data.fields maps a field to a role", "--prompt and --answer name the columns"));
+            }
+            if (duplicates > 0) {
+                lines.add(String.format(Locale.ROOT, "%,d left out: duplicate of another row", duplicates));
+            }
+            counts.leftOut().forEach((cause, count) -> lines.add(count + " left out: " + cause));
+            if (counts.bad() > 0) {
+                lines.add("warning: " + counts.bad() + " left out: not a valid example. The first: " + firstInvalid);
+            }
+            return lines;
+        }
+    }
+}

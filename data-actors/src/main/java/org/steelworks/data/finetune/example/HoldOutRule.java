@@ -1,0 +1,60 @@
+package org.steelworks.data.finetune.example;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Decides which examples are held out, so that no held-out prompt is trained on. */
+final class HoldOutRule {
+    static final int MIN_EXAMPLES = 10;
+
+    private static final double SHARE = 0.15;
+    private static final int MIN_HELD_OUT = 3;
+
+    /** More would take too long to measure. */
+    private static final int MAX_HELD_OUT = 200;
+
+    /**
+     * An example by its hashes, and its place in a file.
+     *
+     * @param question of its first question
+     * @param prompt of all messages before its last answer
+     * @param whole of all that it says
+     */
+    record Row(long question, long prompt, long whole, long offset, int bytes) {}
+
+    /** Both sides are shuffled. */
+    record Sides(List<Row> train, List<Row> heldOut, int prompts) {}
+
+    private HoldOutRule() {}
+
+    /** @param rows without duplicates */
+    static Sides split(Collection<Row> rows) {
+        Map<Long, List<Row>> groups = grouped(rows, Row::question);
+        if (groups.size() < MIN_EXAMPLES) {
+            // conversations that all start alike, or one question about different system prompts
+            groups = grouped(rows, Row::prompt);
+        }
+        long wanted = Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(SHARE * groups.size())));
+        List<Row> train = new ArrayList<>();
+        List<Row> heldOut = new ArrayList<>();
+        int taken = 0;
+        for (List<Row> group : groups.values()) {
+            // a very frequent question would take too much away from training
+            boolean holds = taken < wanted && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
+            (holds ? heldOut : train).addAll(group);
+            taken += holds ? 1 : 0;
+        }
+        train.sort(Comparator.comparingLong(Row::whole));
+        return new Sides(train, heldOut, groups.size());
+    }
+
+    private static Map<Long, List<Row>> grouped(Collection<Row> rows, Function<Row, Long> key) {
+        return rows.stream().collect(Collectors.groupingBy(key, TreeMap::new, Collectors.toList()));
+    }
+}

@@ -1,0 +1,78 @@
+package org.steelworks.data.finetune.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.RunKind;
+
+class ExampleSplitTest {
+    @TempDir
+    Path folder;
+
+    /** In a row, # stands for its number and % for one of three classes. */
+    private DataLayout layout(String name, String header, String row) throws IOException {
+        StringBuilder text = new StringBuilder(header == null ? "" : header + "\n");
+        for (int i = 0; i < 30; i++) {
+            text.append(row.replace("#", "" + i)
+                            .replace("%", List.of("red", "green", "blue").get(i / 10)) + "\n");
+        }
+        return DataLayout.of(List.of(Files.writeString(folder.resolve(name), text)), Map.of(), false);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "question,answer     | Is # even?,%                          | QUESTIONS |      |",
+                "prompt,chosen,rejected | Is # even?,%,no idea               | PAIRS     |      |",
+                "id,text,label       | #,A review of item #,%                | QUESTIONS | text | label",
+                "v1,v2               | %,A message about item #              | QUESTIONS | v2   | v1",
+                "de,fr               | Haus Nummer #,Maison numéro #         | QUESTIONS | de   | fr",
+                "评论,标签             | 第#个很好,%                             | QUESTIONS | 评论  | 标签",
+                "a1,b1,label         | Claim #,Fact #,%                      | QUESTIONS | a1: {a1}~b1: {b1} | label",
+                "mail,who,colour     | A long mail from P# about %,P#,%      | QUESTIONS | mail | who: {who}~colour: {colour}",
+                "passage,question,answer | Box # is %,Which colour has #?,%  | QUESTIONS | passage: {passage}~question: {question} | answer",
+                "url,title,text      | u#,Story #,Once there were # frogs    | DOCUMENTS | text |"
+            })
+    void shouldFindTheColumns(String header, String row, DataLayout.Content content, String prompt, String answer)
+            throws IOException {
+        DataLayout layout = layout("rows.csv", header, row);
+
+        assertThat(layout.content()).isEqualTo(content);
+        assertThat(layout.fields().get(FieldRole.PROMPT)).isEqualTo(prompt == null ? null : prompt.replace('~', '\n'));
+        assertThat(layout.fields().get(FieldRole.ANSWER)).isEqualTo(answer == null ? null : answer.replace('~', '\n'));
+    }
+
+    @Test
+    void shouldTakeProseWithCommasAsDocuments() throws IOException {
+        assertThat(layout("story.txt", null, "On day #, the sky was %, and nobody minded.")
+                        .content())
+                .isEqualTo(DataLayout.Content.DOCUMENTS);
+    }
+
+    @Test
+    void shouldKeepEveryFormOfAQuestionOnOneSideAndDropDuplicates() throws IOException {
+        DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,%\nIS  # EVEN?,maybe");
+
+        ExampleSplit split = ExampleSplit.write(layout, RunKind.SFT, folder);
+
+        assertThat(split.report()).contains("30 left out: duplicate of another row");
+        assertThat(numbers(ExampleSplit.HELD_OUT)).hasSize(10).doesNotContainAnyElementsOf(numbers(ExampleSplit.TRAIN));
+        assertThat(numbers(ExampleSplit.TRAIN)).hasSize(50);
+    }
+
+    private List<String> numbers(String file) throws IOException {
+        return Files.readAllLines(folder.resolve(file)).stream()
+                .map(line -> line.replaceAll("\\D", ""))
+                .toList();
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.ops.cli.console.DisplayWidth;
+import org.steelworks.ops.jobs.curves.StepMetricsJson;
+
+/**
+ * The starting model and the fine-tuned one on the held-out data.
+ *
+ * @param rewarded whether the scores are mean rewards and not losses
+ * @param scoreBefore NaN if the run has no validation
+ */
+record BeforeAndAfter(
+        boolean rewarded,
+        double scoreBefore,
+        double scoreAfter,
+        List<ExampleSplit.Question> questions,
+        HeldOutAnswers before,
+        HeldOutAnswers after) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int TEXT_COLUMNS = 200;
+
+    /** Takes the scores from the run's first and last validation. */
+    static BeforeAndAfter of(
+            Path run,
+            boolean rewarded,
+            List<ExampleSplit.Question> questions,
+            HeldOutAnswers before,
+            HeldOutAnswers after)
+            throws IOException {
+        String first = rewarded ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
+        String last = rewarded ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
+        double scoreBefore = Double.NaN;
+        double scoreAfter = Double.NaN;
+        try (BufferedReader lines = Files.newBufferedReader(run.resolve("metrics.jsonl"))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                JsonNode step = JSON.readTree(line);
+                scoreBefore = step.path(first).asDouble(scoreBefore);
+                scoreAfter = step.path(last).asDouble(scoreAfter);
+            }
+        }
+        return new BeforeAndAfter(rewarded, scoreBefore, scoreAfter, questions, before, after);
+    }
+
+    boolean isWorse() {
+        return (rewarded ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
+                || (before.scored() && after.exact(questions) < before.exact(questions));
+    }
+
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < Math.min(HeldOutAnswers.SHOWN, before.answers().size()); i++) {
+            ExampleSplit.Question question =
+                    questions.get(before.answers().get(i).question());
+            lines.add("Prompt:     " + shown(prompt(question)));
+            if (!question.answer().isEmpty()) {
+                lines.add("  expected: " + shown(question.answer()));
+            }
+            lines.add("  before:   " + shown(before.answers().get(i).text()));
+            lines.add("  after:    " + shown(after.answers().get(i).text()));
+            lines.add("");
+        }
+        lines.add(row("Held-out data", "before", "after"));
+        if (!Double.isNaN(scoreBefore)) {
+            lines.add(row(rewarded ? "  reward" : "  loss", decimal(scoreBefore), decimal(scoreAfter)));
+        }
+        if (before.scored()) {
+            String of = " of " + before.answers().size();
+            lines.add(row("  exact matches", before.exact(questions) + of, after.exact(questions) + of));
+        }
+        return lines;
+    }
+
+    ObjectNode json() {
+        ObjectNode summary = JSON.createObjectNode();
+        String score = rewarded ? "reward" : "loss";
+        if (!Double.isNaN(scoreBefore)) {
+            summary.put(score + "_before", scoreBefore).put(score + "_after", scoreAfter);
+        }
+        if (before.scored()) {
+            summary.put("exact_before", before.exact(questions)).put("exact_after", after.exact(questions));
+        }
+        ArrayNode answers = summary.put("worse", isWorse()).putArray("answers");
+        for (int i = 0; i < before.answers().size(); i++) {
+            ExampleSplit.Question question =
+                    questions.get(before.answers().get(i).question());
+            answers.addObject()
+                    .put("prompt", prompt(question))
+                    .put("expected", question.answer())
+                    .put("before", before.answers().get(i).text())
+                    .put("after", after.answers().get(i).text());
+        }
+        return summary;
+    }
+
+    private static String prompt(ExampleSplit.Question question) {
+        return question.prompt().get(question.prompt().size() - 1).text();
+    }
+
+    private static String shown(String text) {
+        String line = InputReport.visible(text.strip());
+        String cut = DisplayWidth.NARROW.cut(line, TEXT_COLUMNS);
+        return cut.length() < line.length() ? cut + "…" : line;
+    }
+
+    private static String decimal(double value) {
+        return String.format(Locale.ROOT, "%.3f", value);
+    }
+
+    private static String row(String name, String before, String after) {
+        return String.format(Locale.ROOT, "%-16s %12s %12s", name, before, after);
+    }
+}

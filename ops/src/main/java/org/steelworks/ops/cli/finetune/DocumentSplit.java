@@ -1,0 +1,115 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.pack.PackRules;
+import org.steelworks.data.pack.PackRun;
+import org.steelworks.data.pack.PackSpec;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.ops.cli.quickstart.HeldOutText;
+import org.steelworks.text.chat.ChatMessage;
+
+/**
+ * Plain documents as shards for continued pretraining, without duplicates and with some passages held out.
+ *
+ * @param leftOut duplicates, and rows or files without text
+ */
+record DocumentSplit(Path folder, long leftOut) {
+    static final String TRAIN_SHARDS = "train-shards";
+    static final String HELD_OUT_SHARDS = "held-out-shards";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int SEQUENCE = 256;
+    private static final int SHORT_SEQUENCE = 64;
+
+    /** A smaller text gets short sequences, so that it has enough steps. */
+    private static final long SMALL_BYTES = 50_000;
+
+    /** About ten short sequences. */
+    private static final long MIN_BYTES = 2_500;
+
+    private static final int OPENING_CHARACTERS = 80;
+
+    static DocumentSplit write(DataLayout layout, Path folder) throws IOException {
+        Path all = folder.resolve("documents.tmp");
+        Set<UUID> seen = new HashSet<>();
+        AtomicLong duplicates = new AtomicLong();
+        long without;
+        try (Writer out = Files.newBufferedWriter(all)) {
+            without = layout.forEachDocument(text -> {
+                if (!seen.add(UUID.nameUUIDFromBytes(text.strip().getBytes(StandardCharsets.UTF_8)))) {
+                    duplicates.incrementAndGet();
+                    return;
+                }
+                try {
+                    out.write(JSON.createObjectNode().put("text", text) + "\n");
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+        if (Files.size(all) < MIN_BYTES) {
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "the data has no examples and only %,d bytes of text, which is too little to train on: give at least"
+                            + " %,d bytes of documents, or ten questions with answers",
+                    Files.size(all),
+                    MIN_BYTES));
+        }
+        HeldOutText.split(List.of(all), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
+        Files.delete(all);
+        return new DocumentSplit(folder, without + duplicates.get());
+    }
+
+    /** Packs both sides, and returns the index of the training text. */
+    ShardIndex pack(Path tokenizer, int context) throws IOException {
+        boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_BYTES;
+        int block = Math.min(context, small ? SHORT_SEQUENCE : SEQUENCE) + 1;
+        pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, block);
+        return pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, block);
+    }
+
+    private ShardIndex pack(String from, String to, Path tokenizer, int block) throws IOException {
+        PackSpec spec = new PackSpec(
+                List.of(folder.resolve(from)),
+                tokenizer,
+                folder.resolve(to),
+                block,
+                PackSpec.FIT,
+                new PackRules.Corrected(FieldRule.TEXT),
+                Runtime.getRuntime().availableProcessors());
+        return PackRun.run(spec, progress -> {}).index();
+    }
+
+    /** The start of each held-out passage as a prompt, and the rest as its answer. */
+    static List<ExampleSplit.Question> openings(Path folder) throws IOException {
+        List<ExampleSplit.Question> openings = new ArrayList<>();
+        for (String line : Files.readAllLines(folder.resolve(ExampleSplit.HELD_OUT))) {
+            String text = JSON.readTree(line).path("text").asText().strip();
+            int cut =
+                    text.offsetByCodePoints(0, Math.min(OPENING_CHARACTERS, text.codePointCount(0, text.length()) / 2));
+            int space = text.lastIndexOf(' ', cut);
+            cut = space > cut / 2 ? space : cut;
+            if (cut > 0) {
+                openings.add(new ExampleSplit.Question(
+                        List.of(new ChatMessage("user", text.substring(0, cut))), text.substring(cut)));
+            }
+        }
+        return openings;
+    }
+}

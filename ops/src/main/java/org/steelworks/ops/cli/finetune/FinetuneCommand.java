@@ -1,0 +1,314 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.cli.client.ClusterOptions;
+import org.steelworks.ops.cli.client.SubmitCommand;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.model.ExportCommand;
+import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.train.LocalTraining;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code steel finetune}. */
+@Command(
+        name = "finetune",
+        description = {
+            "Fine-tune a model on your own file without a recipe, and compare it with the original on held-out data.",
+            "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
+                    + " continued pretraining, and --reward to GRPO. DIR gets recipe.yaml with every choice, the run,"
+                    + " and the exported model. With --cluster, the recipe is submitted instead."
+        },
+        mixinStandardHelpOptions = true)
+public final class FinetuneCommand implements Callable<Integer> {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
+
+    @Spec
+    private CommandSpec spec;
+
+    @Parameters(index = "0", paramLabel = "MODEL", description = HubArguments.MODEL)
+    private Path model;
+
+    @Option(
+            names = "--data",
+            required = true,
+            arity = "1..*",
+            paramLabel = "FILE",
+            description = "Files or folders with examples (CSV, Excel, JSONL, Parquet) or documents.")
+    private List<Path> data;
+
+    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
+    private Path out;
+
+    @Option(
+            names = "--minutes",
+            paramLabel = "N",
+            description = "Time budget, from which the number of steps is fixed once (default: 10).")
+    private double minutes = 10;
+
+    @Option(names = "--lora", description = "Train a LoRA adapter (default: chosen from the model and the data).")
+    private boolean lora;
+
+    @Option(names = "--full", description = "Train all parameters.")
+    private boolean full;
+
+    @Option(
+            names = "--prompt",
+            paramLabel = "COLUMN",
+            description = "Column with the prompt, or a template that combines {columns} (default: detected).")
+    private String prompt;
+
+    @Option(
+            names = "--answer",
+            paramLabel = "COLUMN",
+            description = "Column or template with the answer (default: detected).")
+    private String answer;
+
+    @Option(
+            names = "--reward",
+            paramLabel = "REWARD",
+            description = "Train with GRPO on this reward: gsm8k, choice_zh, choice_en, a Python file, or a program"
+                    + " with its arguments in quotes.")
+    private String reward;
+
+    @Option(
+            names = "--set",
+            paramLabel = "a.b=c",
+            description = "Replace a choice with a recipe key, such as train.seed=1; may be repeated.")
+    private List<String> sets = new ArrayList<>();
+
+    @Option(names = "--resume", description = "Resume an interrupted run of the same command.")
+    private boolean resume;
+
+    @Mixin
+    private LocalTraining training;
+
+    /** Its options are passed on to {@code steel submit}. */
+    @Mixin
+    private ClusterOptions cluster;
+
+    @Override
+    public Integer call() throws Exception {
+        boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
+        if (!local) {
+            // a cluster that cannot be reached is reported before any work
+            cluster.client().status();
+        }
+        Request request = request();
+        OutputFolder folder = new OutputFolder(out.toAbsolutePath().normalize());
+        if (folder.isPlanned()) {
+            requireResumable(folder, request);
+        } else {
+            plan(folder, request, local);
+        }
+        return local ? train(folder, request) : submit(folder);
+    }
+
+    private Request request() throws IOException {
+        if (lora && full) {
+            throw new IllegalArgumentException("--lora and --full exclude each other: give one of them, or neither");
+        }
+        if (!(minutes > 0) || Double.isInfinite(minutes)) {
+            throw new IllegalArgumentException("--minutes is " + minutes + ": give a number above 0");
+        }
+        Map<FieldRole, String> columns = new EnumMap<>(FieldRole.class);
+        Optional.ofNullable(prompt).ifPresent(column -> columns.put(FieldRole.PROMPT, column));
+        Optional.ofNullable(answer).ifPresent(column -> columns.put(FieldRole.ANSWER, column));
+        boolean onHub = HubName.unlessLocal(model.toString(), Path.of("")).isPresent();
+        FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
+        return new Request(
+                (onHub ? model : absolute(model)).toString(),
+                data.stream().map(FinetuneCommand::absolute).distinct().toList(),
+                columns,
+                rewardWords(),
+                full ? FinetuneRule.Method.FULL : method,
+                minutes,
+                sets);
+    }
+
+    /** Files are named by absolute paths, because the recipe is in another folder. */
+    private List<String> rewardWords() {
+        if (reward == null || ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
+            return reward == null ? List.of() : List.of(reward);
+        }
+        List<String> words = new ArrayList<>();
+        for (String word : Files.isRegularFile(Path.of(reward))
+                ? new String[] {reward}
+                : reward.strip().split("\\s+", -1)) {
+            words.add(
+                    Files.isRegularFile(Path.of(word)) ? absolute(Path.of(word)).toString() : word);
+        }
+        if (words.size() == 1 && !Files.isRegularFile(Path.of(words.get(0)))) {
+            throw new IllegalArgumentException(
+                    "--reward " + reward + " is neither a file nor a built-in reward: give one of "
+                            + String.join(", ", ObjectiveSpec.Grpo.REWARDS) + ", or the path of a program");
+        }
+        if (words.get(0).endsWith(".py")) {
+            words.add(0, "python3");
+        }
+        return words;
+    }
+
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    private void requireResumable(OutputFolder folder, Request request) throws IOException {
+        if (!resume) {
+            throw new IllegalArgumentException(
+                    out + " holds an earlier run: add --resume to continue it, or name another folder with --out");
+        }
+        if (!folder.isFor(request)) {
+            throw new IllegalArgumentException(
+                    out + " was started with another model, other data or other options: repeat"
+                            + " that command with --resume, or name another folder with --out");
+        }
+    }
+
+    private void plan(OutputFolder folder, Request request, boolean local) throws IOException, InterruptedException {
+        for (Path path : data) {
+            if (!Files.exists(path)) {
+                throw new NoSuchFileException(
+                        path + ": there is no such file or folder; check the path given with --data");
+            }
+        }
+        HubArguments.local(spec, model, HubPart.CONFIG);
+        if (Path.of(request.model()).isAbsolute()) {
+            ModelFolder.open(model).close();
+        }
+        folder.begin(request);
+        try {
+            new Planner(spec, request, folder, local, training.overrides()).plan();
+        } finally {
+            if (!folder.isPlanned()) {
+                folder.discard();
+            }
+        }
+    }
+
+    private int train(OutputFolder folder, Request request) throws Exception {
+        Recipe recipe = RecipeOptions.resuming(
+                RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
+        HubRecipes.download(spec, recipe);
+        RunSpec run = recipe.spec();
+        HeldOutAnswers before = answersBefore(folder, run, request.seconds());
+        if (!Files.exists(folder.model())) {
+            int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
+            if (!training.succeeded()) {
+                return exitCode;
+            }
+            String name = folder.dir().getFileName().toString();
+            run(
+                    "export",
+                    new ExportCommand(),
+                    List.of(folder.run().toString(), "--out=" + folder.model(), "--name=" + name));
+        }
+        List<ExampleSplit.Question> questions = questions(folder, run);
+        HeldOutAnswers after = before.after(folder.model(), run, questions);
+        report(folder, BeforeAndAfter.of(folder.run(), run.kind() == RunKind.GRPO, questions, before, after), run);
+        return 0;
+    }
+
+    /** The starting model's answers, which are generated once. */
+    static HeldOutAnswers answersBefore(OutputFolder folder, RunSpec run, double budget)
+            throws IOException, InterruptedException {
+        if (Files.exists(folder.before())) {
+            return JSON.readValue(folder.before().toFile(), HeldOutAnswers.class);
+        }
+        HeldOutAnswers before = HeldOutAnswers.before(
+                Path.of(run.model().init()), run, questions(folder, run), FinetuneRule.MEASURING * budget);
+        OutputFolder.publish(folder.before(), JSON.writeValueAsString(before));
+        return before;
+    }
+
+    private static List<ExampleSplit.Question> questions(OutputFolder folder, RunSpec run) throws IOException {
+        return run.kind() == RunKind.PRETRAIN
+                ? DocumentSplit.openings(folder.split())
+                : ExampleSplit.questions(run.examples(), run.kind());
+    }
+
+    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec run) throws IOException {
+        OutputFolder.publish(folder.summary(), result.json().toPrettyString() + "\n");
+        PrintWriter text = spec.commandLine().getOut();
+        text.println();
+        result.lines().forEach(text::println);
+        text.println();
+        text.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
+                + out.resolve("summary.json") + ".");
+        text.flush();
+        if (result.isWorse()) {
+            spec.commandLine()
+                    .getErr()
+                    .println(String.format(
+                            Locale.ROOT,
+                            "warning: the model got worse on the held-out data. Check that the answers are consistent,"
+                                    + " add examples, or train again with --set train.optimizer.lr=%.0e",
+                            run.train().optimizer().lr() / 3));
+        }
+    }
+
+    private int submit(OutputFolder folder) throws Exception {
+        List<String> arguments = new ArrayList<>(List.of(
+                folder.recipe().toString(),
+                "--name=" + folder.dir().getFileName(),
+                // with --resume, this finds the job instead of adding a second one
+                "--key=finetune-"
+                        + UUID.nameUUIDFromBytes((folder.dir() + " " + Files.getLastModifiedTime(folder.recipe()))
+                                .getBytes(StandardCharsets.UTF_8))));
+        for (String option : CLUSTER_OPTIONS) {
+            Object value = spec.commandLine().getParseResult().matchedOptionValue(option, null);
+            if (value != null) {
+                arguments.add(option + "=" + value);
+            }
+        }
+        String id = run("submit", new SubmitCommand(), arguments);
+        spec.commandLine().getOut().println(id);
+        spec.commandLine()
+                .getErr()
+                .println("Submitted. With the same --cluster, steel logs " + id
+                        + " shows the held-out loss, and steel download " + id + " fetches the model.");
+        return 0;
+    }
+
+    /** Runs another command of {@code steel}, and returns its standard output. */
+    private String run(String name, Callable<Integer> command, List<String> arguments) throws Exception {
+        StringWriter output = new StringWriter();
+        CommandLine line = new CommandLine(command);
+        spec.addSubcommand(name, line);
+        line.setOut(new PrintWriter(output, true)).setErr(spec.commandLine().getErr());
+        line.parseArgs(arguments.toArray(String[]::new));
+        command.call();
+        return output.toString().strip();
+    }
+}

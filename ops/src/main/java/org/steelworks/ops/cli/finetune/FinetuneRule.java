@@ -1,0 +1,300 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.RunKind;
+
+/**
+ * Chooses how to fine-tune, from the sizes of the model and the data, the machine's speed and the time.
+ *
+ * @param method what the user asked for
+ */
+record FinetuneRule(Model model, Data data, Method method) {
+    static final int RANK = 16;
+    static final int ALPHA = 32;
+
+    /** Share of the time for one validation, and for one round of held-out answers. Each happens twice. */
+    static final double MEASURING = 0.03;
+
+    /** A smaller model has learnt too little for an adapter to build on, and needs higher rates. */
+    private static final long TOY_PARAMETERS = 10_000_000;
+
+    /** Beyond so many tokens, an adapter's capacity limits what is learnt. */
+    private static final double LORA_TOKENS = 20e6;
+
+    /** In a short run, many small steps learn more than a few large ones. */
+    private static final int WANTED_STEPS = 200;
+
+    private static final int MIN_STEPS = 40;
+    private static final int MAX_BATCH = 32;
+
+    /** Longer packed rows spend their time on masked attention. */
+    private static final int PACKED_TOKENS = 512;
+
+    private static final int MICRO_BATCH_TOKENS = 1024;
+
+    /** Examples up to this length are never left out as outliers. */
+    private static final int ALWAYS_KEPT = 256;
+
+    /** Answers up to this mean length give little signal per example, so they are repeated more often. */
+    private static final int LABEL_TOKENS = 16;
+
+    /** Rates are those for a model of this width. */
+    private static final double BASE_WIDTH = 576;
+
+    enum Method {
+        AUTO,
+        LORA,
+        FULL
+    }
+
+    /**
+     * @param dense false for Steel's mixtures, which take neither packing nor adapters
+     * @param chats whether it has a chat template, and so knows the token that ends an answer
+     */
+    record Model(long parameters, int width, int context, boolean dense, boolean chats) {
+        boolean isToy() {
+            return parameters < TOY_PARAMETERS;
+        }
+    }
+
+    /**
+     * @param examples for training; blocks for documents
+     * @param lengths in tokens, of a sample of them, ascending
+     * @param answerTokens mean length of an answer
+     */
+    record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
+        int within(double share) {
+            return lengths.get((int) Math.ceil(share * lengths.size()) - 1);
+        }
+    }
+
+    /**
+     * What decides the time and the memory of a step.
+     *
+     * @param rows sequences per step
+     */
+    record Shape(boolean lora, int length, int rows, int microBatch, boolean packed, boolean recomputes) {}
+
+    /** Estimates for the machine that trains. */
+    interface Machine {
+        double stepSeconds(Shape shape);
+
+        long neededBytes(Shape shape);
+
+        long memoryBytes();
+    }
+
+    /** @param reasons for the user, one line each */
+    record Choice(Shape shape, long steps, double rate, long warmup, int validationBatches, List<String> reasons) {}
+
+    private record Reasoned(boolean lora, String reason) {}
+
+    /**
+     * @param budget seconds for the whole command
+     * @param overhead seconds that are used already, or needed for anything but steps and validations
+     * @throws IllegalArgumentException if the examples, the model or one step do not fit
+     */
+    Choice choose(Machine machine, double budget, double overhead) {
+        // a very short budget is exceeded rather than spent on starting alone
+        double seconds = Math.max(budget / 2, budget * (1 - 2 * MEASURING) - overhead);
+        int batch = batch(maxEpochs() * (double) data.examples());
+        Reasoned how = method(machine);
+        Shape shape = fitted(machine, how.lora(), Math.min(batch, batch(MIN_STEPS * 4)));
+        double seen = Math.min(
+                maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
+        if (method == Method.AUTO
+                && how.lora()
+                && seen * meanLength() > LORA_TOKENS
+                && fits(machine, smallest(false))) {
+            how = new Reasoned(false, "there is more data and time than an adapter can use");
+        }
+        shape = fitted(machine, how.lora(), batch(seen));
+        double step = machine.stepSeconds(shape);
+        if (step > seconds) {
+            throw new IllegalArgumentException(format(
+                    "one step takes about %.1f s on this machine, which does not fit into the time: give --minutes %d or"
+                            + " more, or use a smaller model",
+                    step, (long) Math.ceil((10 * step + overhead) / 60)));
+        }
+        long enough = (long) Math.ceil(maxEpochs() * (double) data.examples() / examples(shape));
+        long steps = Math.min(enough, (long) (seconds / step));
+        double rate = rate(shape.lora());
+        double validationShare = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
+        double validation = validationShare * step * shape.microBatch() / shape.rows();
+        int batches = (int) Math.max(2, Math.min(200, MEASURING * budget / validation));
+        return new Choice(shape, steps, rate, steps / 20, batches, reasons(how, shape, steps, steps == enough, step));
+    }
+
+    private Reasoned method(Machine machine) {
+        if (method != Method.AUTO) {
+            return new Reasoned(method == Method.LORA, "you asked for it");
+        }
+        if (!model.dense()) {
+            return new Reasoned(false, "LoRA does not support this model's mixture layers");
+        }
+        if (model.isToy()) {
+            return new Reasoned(false, "the model is too small to gain from LoRA");
+        }
+        if (!fits(machine, smallest(false))) {
+            return new Reasoned(true, "full training does not fit into memory");
+        }
+        if (!model.chats() && data.kind() != RunKind.PRETRAIN) {
+            return new Reasoned(false, "the model has no chat template, so its embeddings must learn the turn markers");
+        }
+        return new Reasoned(true, "it is faster than full training and learns as much from this amount of data");
+    }
+
+    /** The sequence length that keeps all examples but outliers, which would make every step slow. */
+    int longest() {
+        if (data.within(0.5) > model.context()) {
+            throw new IllegalArgumentException(format(
+                    "most examples are longer than the model's context of %,d tokens (the median is %,d): shorten or"
+                            + " split them, or use a model with a longer context",
+                    model.context(), data.within(0.5)));
+        }
+        int usual = Math.max(ALWAYS_KEPT, data.within(0.95) * 3 / 2);
+        int limit = Math.min(usual, model.context());
+        int longest = data.lengths().stream()
+                .filter(length -> length <= limit)
+                .max(Integer::compare)
+                .orElseThrow();
+        // examples outside the sample may be a little longer
+        return data.kind() == RunKind.PRETRAIN || data.lengths().size() >= data.examples()
+                ? longest
+                : Math.min(limit, longest * 5 / 4);
+    }
+
+    private double meanLength() {
+        int longest = longest();
+        return data.lengths().stream()
+                .filter(length -> length <= longest)
+                .mapToInt(Integer::intValue)
+                .average()
+                .orElseThrow();
+    }
+
+    /** More epochs memorize the examples. */
+    private int maxEpochs() {
+        return switch (data.kind()) {
+            case SFT -> data.answerTokens() <= LABEL_TOKENS ? 5 : 3;
+            case GRPO -> 10;
+            default -> 2;
+        };
+    }
+
+    /** Examples per step for a run that sees so many: a power of two. */
+    private int batch(double seen) {
+        int least =
+                switch (data.kind()) {
+                    case PRETRAIN -> 1;
+                    case GRPO -> 2;
+                    default -> seen < 4 * MIN_STEPS ? 2 : 4;
+                };
+        return Math.max(least, Integer.highestOneBit((int) Math.min(MAX_BATCH, seen / WANTED_STEPS)));
+    }
+
+    private Shape shape(boolean lora, int batch, int microBatchTokens, boolean recomputes) {
+        boolean packed = data.kind() == RunKind.SFT && model.dense();
+        int length = longest();
+        int rows = batch;
+        if (packed) {
+            double tokens = (batch + 0.5) * meanLength();
+            int wanted = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
+            length = Math.min(model.context(), (wanted + 7) / 8 * 8);
+            rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
+        }
+        int microBatch = Math.min(rows, Integer.highestOneBit(Math.max(1, microBatchTokens / length)));
+        return new Shape(
+                lora,
+                length,
+                rows,
+                data.kind() == RunKind.GRPO ? Math.min(2, microBatch) : microBatch,
+                packed,
+                recomputes);
+    }
+
+    private Shape smallest(boolean lora) {
+        return shape(lora, 1, 1, true);
+    }
+
+    private Shape fitted(Machine machine, boolean lora, int batch) {
+        return Stream.of(
+                        shape(lora, batch, MICRO_BATCH_TOKENS, false),
+                        shape(lora, batch, 1, false),
+                        shape(lora, batch, 1, true),
+                        smallest(lora))
+                .filter(shape -> fits(machine, shape))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(format(
+                        "%s of this model needs %.1f GiB of memory, and this machine has %.1f GiB: use %sa smaller"
+                                + " model or shorter examples",
+                        lora ? "LoRA training" : "full training",
+                        machine.neededBytes(smallest(lora)) / 0x1p30,
+                        machine.memoryBytes() / 0x1p30,
+                        lora || !model.dense() ? "" : "--lora, ")));
+    }
+
+    private static boolean fits(Machine machine, Shape shape) {
+        return machine.neededBytes(shape) <= machine.memoryBytes();
+    }
+
+    /** Per step. On average, half an example's room stays empty in a packed row. */
+    private double examples(Shape shape) {
+        return shape.rows() * (shape.packed() ? Math.max(1, shape.length() / meanLength() - 0.5) : 1);
+    }
+
+    /** Wider models need lower rates, adapters higher ones, and DPO and GRPO lower ones than imitation. */
+    private double rate(boolean lora) {
+        double narrowness = Math.min(2, BASE_WIDTH / model.width());
+        double imitation = lora ? 6e-4 * Math.sqrt(narrowness) : 1e-4 * narrowness;
+        if (model.isToy()) {
+            imitation = 2e-3;
+        }
+        boolean imitates = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
+        double rate = imitates ? imitation : imitation / (lora ? 6 : 10);
+        return new BigDecimal(rate).round(new MathContext(2)).doubleValue();
+    }
+
+    private List<String> reasons(Reasoned how, Shape shape, long steps, boolean endsEarly, double step) {
+        double epochs = steps * examples(shape) / data.examples();
+        List<String> lines = new ArrayList<>();
+        lines.add("Method: " + (how.lora() ? "LoRA of rank " + RANK : "full training") + ", because " + how.reason());
+        lines.add(format(
+                "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
+                examples(shape),
+                shape.length(),
+                shape.recomputes() ? ", with activation checkpointing to fit into memory" : ""));
+        lines.add(format("Rate:   %.1e, for this method and a model of width %,d", rate(shape.lora()), model.width()));
+        lines.add(format(
+                "Steps:  %,d of about %.1f s, or %.2f epochs; %s",
+                steps,
+                step,
+                epochs,
+                endsEarly
+                        ? "the run ends early, because more would memorize the data"
+                        : "more do not fit into the time"));
+        long over = data.lengths().stream()
+                .filter(length -> length > shape.length())
+                .count();
+        if (over > 0) {
+            lines.add(format(
+                    "warning: %.1f %% of the examples are longer than %,d tokens (%s) and are left out: shorten or split"
+                            + " them to train on them",
+                    100.0 * over / data.lengths().size(),
+                    shape.length(),
+                    data.within(1) > model.context()
+                            ? format("the model's context is %,d", model.context())
+                            : "far more than the others"));
+        }
+        return lines;
+    }
+
+    private static String format(String form, Object... values) {
+        return String.format(Locale.ROOT, form, values);
+    }
+}

@@ -1,0 +1,179 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.SharedGenerator;
+import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+
+/**
+ * A model's greedy answers to held-out questions.
+ *
+ * @param scored whether the expected answers are short enough for exact matches to mean something
+ * @param maxTokens of an answer
+ */
+record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
+    /** Answers that are shown, and generated even if the time is up. */
+    static final int SHOWN = 3;
+
+    private static final int BATCH = 8;
+    private static final int SHORT_TOKENS = 64;
+    private static final int REWARDED_TOKENS = 256;
+
+    /** Room for the end token, and to see that an answer is too long. */
+    private static final int SPARE_TOKENS = 8;
+
+    /** @param question its index among the held-out questions */
+    record Answer(int question, String text, int tokens) {}
+
+    /** The starting model answers as many questions as fit into the time. */
+    static HeldOutAnswers before(Path path, RunSpec run, List<ExampleSplit.Question> questions, double seconds)
+            throws IOException, InterruptedException {
+        RunKind kind = run.kind();
+        try (LanguageModel model = load(path, run)) {
+            List<Integer> lengths = new ArrayList<>();
+            for (ExampleSplit.Question question : questions) {
+                lengths.add(model.tokenizer().encodeLiterally(question.answer()).length);
+            }
+            Collections.sort(lengths);
+            boolean scored =
+                    kind == RunKind.SFT && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_TOKENS;
+            int unscored = kind == RunKind.GRPO ? REWARDED_TOKENS : SHORT_TOKENS;
+            int maxTokens =
+                    scored ? Math.min(4 * SHORT_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS : unscored;
+            List<Integer> usable = new ArrayList<>();
+            for (int i = 0; i < questions.size(); i++) {
+                if (fits(model, kind, questions.get(i))) {
+                    usable.add(i);
+                }
+            }
+            int count = Math.min(usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH : SHOWN);
+            return new HeldOutAnswers(
+                    scored, maxTokens, generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds));
+        }
+    }
+
+    /** Another model answers the same questions. */
+    HeldOutAnswers after(Path path, RunSpec run, List<ExampleSplit.Question> questions)
+            throws IOException, InterruptedException {
+        try (LanguageModel model = load(path, run)) {
+            List<Integer> asked = answers.stream().map(Answer::question).toList();
+            return new HeldOutAnswers(
+                    scored,
+                    maxTokens,
+                    generate(model, run.kind(), questions, asked, maxTokens, Double.POSITIVE_INFINITY));
+        }
+    }
+
+    /** Answers that equal the expected one, apart from white space around them. */
+    long exact(List<ExampleSplit.Question> questions) {
+        return answers.stream()
+                .filter(answer -> answer.text()
+                        .strip()
+                        .equals(questions.get(answer.question()).answer().strip()))
+                .count();
+    }
+
+    private static LanguageModel load(Path path, RunSpec run) throws IOException {
+        return LanguageModel.load(path, null, ModelDevice.cpu(run.cluster().threadsPerWorker()));
+    }
+
+    private static boolean fits(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
+        try {
+            // the template of training may be a few tokens longer
+            return prompt(model, kind, question).length + SPARE_TOKENS
+                    < model.spec().maxPositions();
+        } catch (RefusedConversation e) {
+            return false;
+        }
+    }
+
+    private static int[] prompt(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
+        return kind == RunKind.PRETRAIN
+                ? model.tokenizer().encodePrompt(question.prompt().get(0).text())
+                : model.chat().ids(question.prompt());
+    }
+
+    private static List<Answer> generate(
+            LanguageModel model,
+            RunKind kind,
+            List<ExampleSplit.Question> questions,
+            List<Integer> asked,
+            int maxTokens,
+            double seconds)
+            throws IOException, InterruptedException {
+        TextGenerator texts = new TextGenerator(model);
+        Set<Integer> stops = kind == RunKind.PRETRAIN ? texts.usualStops() : texts.chatStops();
+        Generator.Request request = new Generator.Request(maxTokens, Sampling.GREEDY, stops);
+        List<Answer> answers = new ArrayList<>();
+        long startNs = 0;
+        try (SharedGenerator generator = model.share(new SharedGenerator.Limits(BATCH, BATCH, Long.MAX_VALUE, 0))) {
+            while (answers.size() < asked.size()
+                    && (answers.isEmpty() || (System.nanoTime() - startNs) / 1e9 < seconds)) {
+                int end = Math.min(asked.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
+                List<Collected> batch = new ArrayList<>();
+                for (int question : asked.subList(answers.size(), end)) {
+                    Collected one = new Collected();
+                    batch.add(one);
+                    generator.begin(prompt(model, kind, questions.get(question)), request, one, () -> false);
+                }
+                for (Collected one : batch) {
+                    int[] ids = one.await();
+                    answers.add(new Answer(
+                            asked.get(answers.size()), model.tokenizer().decode(ids, true), ids.length));
+                }
+                if (end <= SHOWN) {
+                    // the first answers wait for the JIT compiler, so their time does not count
+                    startNs = System.nanoTime();
+                }
+            }
+        }
+        return answers;
+    }
+
+    private static final class Collected implements WritingListener {
+        private final IntStream.Builder ids = IntStream.builder();
+        private final CountDownLatch ended = new CountDownLatch(1);
+        private RuntimeException failure;
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            ids.add(token.id());
+            return true;
+        }
+
+        @Override
+        public void onEnd(Completion.End how) {
+            ended.countDown();
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            failure = cause;
+            ended.countDown();
+        }
+
+        int[] await() throws InterruptedException {
+            ended.await();
+            if (failure != null) {
+                throw failure;
+            }
+            return ids.build().toArray();
+        }
+    }
+}

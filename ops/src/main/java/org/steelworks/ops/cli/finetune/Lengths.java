@@ -1,0 +1,86 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleView;
+import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.ops.jobs.finetune.TuningExamples;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * The lengths of examples in tokens, however long they are.
+ *
+ * @param all ascending; a pair counts with its longer side
+ * @param answer mean number of tokens that count in the loss
+ */
+record Lengths(List<Integer> all, double answer) {
+    private static final int UNLIMITED = 1 << 28;
+
+    /** @throws IllegalArgumentException if training would refuse the examples */
+    static Lengths of(RunSpec run) throws IOException {
+        RowsRequest limited = TuningExamples.request(run);
+        RowsRequest request = new RowsRequest(
+                limited.examples(),
+                unlimited(limited.objective()),
+                UNLIMITED,
+                limited.tokenizer(),
+                limited.own(),
+                limited.answers());
+        List<Integer> lengths = new ArrayList<>();
+        IntSummaryStatistics answers = new IntSummaryStatistics();
+        ExampleView view = new ExampleView(request);
+        try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
+            view.forEach(tokenizer, example -> {
+                lengths.add(example.rows().stream()
+                        .mapToInt(row -> row.length)
+                        .max()
+                        .orElseThrow());
+                answers.accept((int) Arrays.stream(example.rows().get(0))
+                        .filter(MarkedToken::isLearnt)
+                        .count());
+            });
+        }
+        if (!view.refusal().isEmpty()) {
+            throw new IllegalArgumentException("the examples cannot be trained on: "
+                    + InputReport.visible(
+                            lengths.isEmpty() && !view.firstBad().isEmpty() ? view.firstBad() : view.refusal()));
+        }
+        Collections.sort(lengths);
+        return new Lengths(lengths, answers.getAverage());
+    }
+
+    double mean() {
+        return all.stream().mapToInt(Integer::intValue).average().orElseThrow();
+    }
+
+    private static ObjectiveSpec unlimited(ObjectiveSpec objective) {
+        ObjectiveSpec.Grpo grpo = objective.grpo();
+        if (grpo == null) {
+            return objective;
+        }
+        ObjectiveSpec.Grpo any = new ObjectiveSpec.Grpo(
+                grpo.completions(),
+                UNLIMITED,
+                1,
+                1,
+                1,
+                0,
+                0,
+                0,
+                false,
+                grpo.mean(),
+                grpo.reward(),
+                grpo.command(),
+                false,
+                false);
+        return new ObjectiveSpec(objective.kind(), objective.sampleLength(), null, any);
+    }
+}

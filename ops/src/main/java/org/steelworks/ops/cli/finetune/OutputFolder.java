@@ -1,0 +1,90 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+
+/** The files of {@code --out}. The recipe is written last, so a folder that has one can be resumed. */
+record OutputFolder(Path dir) {
+    static final String SPLIT = "split";
+
+    Path recipe() {
+        return dir.resolve("recipe.yaml");
+    }
+
+    Path run() {
+        return dir.resolve("run");
+    }
+
+    Path model() {
+        return dir.resolve("model");
+    }
+
+    Path summary() {
+        return dir.resolve("summary.json");
+    }
+
+    /** The training data and the held-out data. */
+    Path split() {
+        return dir.resolve(SPLIT);
+    }
+
+    /** The starting model's answers. */
+    Path before() {
+        return split().resolve("before.json");
+    }
+
+    /** It also marks the split folder as this command's. */
+    private Path request() {
+        return split().resolve("request.txt");
+    }
+
+    boolean isPlanned() {
+        return Files.exists(recipe()) && Files.exists(request());
+    }
+
+    boolean isFor(Request request) throws IOException {
+        return Files.readString(request()).equals(request.identity());
+    }
+
+    /** Creates the folder. Only what an interrupted start left behind is replaced. */
+    void begin(Request request) throws IOException {
+        boolean reusable =
+                Files.exists(request()) && request.data().stream().noneMatch(path -> path.startsWith(split()));
+        for (Path path : List.of(recipe(), run(), model(), summary(), split())) {
+            if (Files.exists(path) && !(reusable && path.equals(split()))) {
+                throw new FileAlreadyExistsException(path + ": already exists; name another folder with --out");
+            }
+        }
+        if (request.data().stream().anyMatch(dir::startsWith)) {
+            throw new IllegalArgumentException("--out " + dir + " is inside --data, so its files would be read as data:"
+                    + " name a folder outside it");
+        }
+        Files.createDirectories(dir);
+        new DirectoryStore(dir).delete(SPLIT);
+        Files.createDirectory(split());
+        Files.writeString(request(), request.identity());
+    }
+
+    /** Removes what {@link #begin} created. */
+    void discard() throws IOException {
+        new DirectoryStore(dir).delete(SPLIT);
+        try (Stream<Path> left = Files.list(dir)) {
+            if (left.findAny().isEmpty()) {
+                Files.delete(dir);
+            }
+        }
+    }
+
+    /** Writes a file so that a crash leaves all of it or nothing. */
+    static void publish(Path file, String text) throws IOException {
+        new AtomicPublish(new DirectoryStore(file.getParent()))
+                .file("", file.getFileName().toString(), text.getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,394 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.OverheadPlan;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.jobs.files.StartingModel;
+import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.jobs.machine.MachineFacts;
+import org.steelworks.ops.jobs.plan.Layout;
+import org.steelworks.ops.jobs.plan.PaceProbe;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Splits the data, measures it and the machine, and writes the recipe that {@link FinetuneRule} chooses. */
+final class Planner implements FinetuneRule.Machine {
+    private static final String SAMPLE = "sample.jsonl";
+    private static final int SAMPLE_ROWS = 2_000;
+    private static final int SAMPLE_CHARACTERS = 2_000_000;
+
+    /** An empty system prompt must save this share of the tokens, and have this many examples to be learnt from. */
+    private static final double MIN_SAVING = 0.1;
+
+    private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
+
+    /** The command's own process, with its node. */
+    private static final long OWN_BYTES = 1L << 30;
+
+    /** The probe leaves out the time that a worker waits for the node, and its few layers stay in the CPU's cache. */
+    private static final double OPTIMISM = 1.15;
+
+    private static final int COMPLETIONS = 8;
+
+    private final CommandSpec command;
+    private final Request request;
+    private final OutputFolder folder;
+    private final boolean local;
+    private final List<String> settings;
+    private final Consumer<String> say;
+    private final long startNs = System.nanoTime();
+    private final Map<FinetuneRule.Shape, Double> paces = new HashMap<>();
+    private RecipeDraft draft = new RecipeDraft();
+    private RunKind kind;
+    private int layers;
+
+    /** What differs between the recipe and the one that is measured. */
+    private List<String> probed = List.of();
+
+    /**
+     * @param local false if a cluster will train
+     * @param workerSettings the keys that {@code --workers} and {@code --threads} stand for
+     */
+    Planner(CommandSpec command, Request request, OutputFolder folder, boolean local, List<String> workerSettings) {
+        this.command = command;
+        this.request = request;
+        this.folder = folder;
+        this.local = local;
+        this.settings = Stream.concat(request.settings().stream(), workerSettings.stream())
+                .toList();
+        this.say = command.commandLine().getErr()::println;
+    }
+
+    /** Writes the data and the recipe. */
+    void plan() throws IOException, InterruptedException {
+        DataLayout layout = DataLayout.of(
+                request.data(), request.columns(), !request.reward().isEmpty());
+        kind = kind(layout.content());
+        draft = draft.with("kind", kind.key()).withText("model.init", request.model());
+        FinetuneRule rule = kind == RunKind.PRETRAIN ? documents(layout) : examples(layout);
+        double starting = OverheadPlan.seconds(
+                4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
+        FinetuneRule.Choice choice = rule.choose(this, request.seconds(), starting + elapsed());
+        Recipe first = read(shaped(choice.shape()));
+        HubRecipes.download(command, first);
+        if (local) {
+            // Bad input is refused by now. The exported model will need about as long for its answers.
+            double began = elapsed();
+            Invocation.of(command).note("Answering held-out questions with the starting model");
+            FinetuneCommand.answersBefore(folder, first.spec(), request.seconds());
+            choice = rule.choose(this, request.seconds(), starting + 2 * elapsed() - began);
+        }
+        choice.reasons().forEach(say);
+        if (!local) {
+            say.accept("The steps fit the speed of this machine; the cluster may be faster or slower.");
+        }
+        if (!request.settings().isEmpty()) {
+            say.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
+        }
+        RecipeDraft chosen = shaped(choice.shape())
+                .with("train.steps", choice.steps())
+                .with("train.optimizer.lr", String.format(Locale.ROOT, "%.1e", choice.rate()))
+                .with("train.optimizer.weight_decay", 0.0)
+                .with("train.optimizer.grad_clip", 1.0)
+                .with("train.schedule.name", "linear")
+                .with("train.schedule.warmup_steps", choice.warmup())
+                .with("train.schedule.min_lr", String.format(Locale.ROOT, "%.1e", choice.rate() / 10))
+                .with("train.seed", 3407)
+                .with("train.validate_every", choice.steps())
+                .with("train.validate_batches", choice.validationBatches())
+                .with("checkpoint.every_minutes", choice.shape().lora() ? 2 : 10)
+                .with("checkpoint.keep", 1);
+        // a mistake in the user's settings is refused before the folder counts as started
+        read(chosen);
+        Files.deleteIfExists(folder.split().resolve(SAMPLE));
+        OutputFolder.publish(
+                folder.recipe(),
+                "# Written by steel finetune. Paths are relative to this file. To train with changes:\n"
+                        + "#   steel train recipe.yaml --dir another-run\n"
+                        + chosen.withAll(settings).yaml());
+    }
+
+    private double elapsed() {
+        return (System.nanoTime() - startNs) / 1e9;
+    }
+
+    private RunKind kind(DataLayout.Content content) {
+        if (request.reward().isEmpty()) {
+            return switch (content) {
+                case DOCUMENTS -> RunKind.PRETRAIN;
+                case PAIRS -> RunKind.DPO;
+                case QUESTIONS, CONVERSATIONS -> RunKind.SFT;
+            };
+        }
+        if (content == DataLayout.Content.DOCUMENTS) {
+            throw new IllegalArgumentException(
+                    "--reward needs prompts, but the data is plain text: give a table with a prompt column, or omit --reward");
+        }
+        return RunKind.GRPO;
+    }
+
+    private FinetuneRule documents(DataLayout layout) throws IOException {
+        DocumentSplit split = DocumentSplit.write(layout, folder.split());
+        Path files = HubArguments.local(command, Path.of(request.model()), HubPart.TOKENIZER);
+        if (!Files.exists(files.resolve("config.json"))) {
+            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and " + files
+                    + " has no config.json: if it is a run, export it with steel export first");
+        }
+        boolean onHub = !Path.of(request.model()).isAbsolute();
+        draft = draft.withText(
+                        "model.config",
+                        onHub ? request.model() : files.resolve("config.json").toString())
+                .withText("model.tokenizer", request.model())
+                .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
+                .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
+        ModelSpec model =
+                read(draft.with("data.sequence_length", 1)).spec().model().spec();
+        ShardIndex index = split.pack(files, model.maxPositions());
+        draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
+        say.accept(String.format(
+                Locale.ROOT,
+                "Data:   plain text with %,d tokens, so continued pretraining; some passages are held out%s",
+                index.tokens(),
+                split.leftOut() == 0
+                        ? ""
+                        : ", and " + split.leftOut() + " duplicate or unreadable documents are left out"));
+        int length = index.blockLength() - 1;
+        return rule(model, true, new FinetuneRule.Data(kind, index.blocks(), List.of(length), length));
+    }
+
+    private FinetuneRule examples(DataLayout layout) throws IOException, InterruptedException {
+        ExampleSplit split = ExampleSplit.write(layout, kind, folder.split());
+        split.report().forEach(say);
+        say.accept(String.format(
+                Locale.ROOT,
+                "Data:   %s, so %s; %,d to train on and %,d held out",
+                kind == RunKind.GRPO ? "prompts with a reward" : name(layout.content()),
+                kind,
+                split.train(),
+                split.heldOut()));
+        draft = draft.withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN)
+                .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
+        new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
+        addObjective();
+        writeSample();
+        probed = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
+        Recipe recipe = read(draft.withAll(probed)
+                .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
+                .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
+        HubRecipes.downloadTokenizer(command, recipe);
+        draft = draft.with("data.template", recipe.spec().examples().template());
+        Lengths lengths = Lengths.of(recipe.spec());
+        if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
+            lengths = withEmptySystem(lengths);
+        }
+        ModelSpec model = recipe.spec().model().spec();
+        boolean chats = StartingModel.of(recipe.spec().model()).template().isPresent();
+        FinetuneRule rule =
+                rule(model, chats, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
+        if (kind == RunKind.GRPO) {
+            limitCompletions(recipe, rule.longest(), lengths);
+        }
+        return rule;
+    }
+
+    private static String name(DataLayout.Content content) {
+        return switch (content) {
+            case PAIRS -> "preference pairs";
+            case CONVERSATIONS -> "conversations";
+            default -> "questions with answers";
+        };
+    }
+
+    private void addObjective() {
+        if (kind == RunKind.DPO) {
+            // precomputing would score all pairs, also those that the time does not reach
+            draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
+        } else if (kind == RunKind.GRPO) {
+            boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
+            draft = draft.with("grpo.completions", COMPLETIONS).with("grpo.temperature", 1.0);
+            draft = builtIn
+                    ? draft.with("grpo.reward.name", request.reward().get(0))
+                    : draft.with("grpo.reward.command", new ObjectMapper().valueToTree(request.reward()));
+        }
+    }
+
+    /** The training file is shuffled, so its start is a fair sample. */
+    private void writeSample() throws IOException {
+        try (BufferedReader in = Files.newBufferedReader(folder.split().resolve(ExampleSplit.TRAIN));
+                Writer out = Files.newBufferedWriter(folder.split().resolve(SAMPLE))) {
+            long characters = 0;
+            String line = in.readLine();
+            for (int rows = 0; line != null && rows < SAMPLE_ROWS && characters < SAMPLE_CHARACTERS; rows++) {
+                out.write(line + "\n");
+                characters += line.length();
+                line = in.readLine();
+            }
+        }
+    }
+
+    /** A default system prompt teaches nothing, and can be half of a short example. The export keeps the empty one. */
+    private Lengths withEmptySystem(Lengths usual) throws IOException {
+        RecipeDraft without = draft.withText("data.system", "");
+        Lengths shorter;
+        try {
+            shorter = Lengths.of(read(without.withAll(probed).with("data.sequence_length", 1))
+                    .spec());
+        } catch (IllegalArgumentException e) {
+            // the template has no system role
+            return usual;
+        }
+        double saving = 1 - shorter.mean() / usual.mean();
+        if (saving < MIN_SAVING || shorter.all().size() < usual.all().size()) {
+            return usual;
+        }
+        say.accept(String.format(
+                Locale.ROOT,
+                "Prompt: the default system prompt is made empty, which saves %.0f %% of the tokens",
+                100 * saving));
+        draft = without;
+        return shorter;
+    }
+
+    /** The reference answers may be bare numbers, so the starting model's own answers show how long completions are. */
+    private void limitCompletions(Recipe recipe, int promptTokens, Lengths prompts)
+            throws IOException, InterruptedException {
+        HubRecipes.download(command, recipe);
+        RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
+                .spec();
+        IntSummaryStatistics tokens = FinetuneCommand.answersBefore(folder, run, request.seconds()).answers().stream()
+                .mapToInt(HeldOutAnswers.Answer::tokens)
+                .summaryStatistics();
+        int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
+        draft = draft.with("grpo.new_tokens", Math.min(room, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
+        probed = Stream.concat(
+                        probed.stream(),
+                        Stream.of(
+                                "grpo.prompt_tokens=" + Math.min(promptTokens, Math.round(prompts.mean())),
+                                "grpo.new_tokens=" + Math.min(room, 1 + Math.round(tokens.getAverage()))))
+                .toList();
+    }
+
+    private FinetuneRule rule(ModelSpec model, boolean chats, FinetuneRule.Data data) {
+        layers = model.layers();
+        FinetuneRule.Model size = new FinetuneRule.Model(
+                ParameterTable.of(model.base()).elements(),
+                model.hiddenSize(),
+                model.maxPositions(),
+                !model.feedForward().mixesPositions(),
+                chats);
+        // a toy model's products are too small to gain from threads or bf16
+        boolean mixed = !size.isToy() && DeviceFacts.multipliesBfloat16(Placement.HOST);
+        draft = draft.with("train.precision", mixed ? "bf16-mixed" : "fp32");
+        if (local) {
+            // one worker with all cores holds the model once, and a small batch has no work for a second one
+            draft = draft.with(
+                    "cluster.threads_per_worker",
+                    size.isToy() ? 1 : Runtime.getRuntime().availableProcessors());
+        }
+        return new FinetuneRule(size, data, request.method());
+    }
+
+    private RecipeDraft shaped(FinetuneRule.Shape shape) {
+        RecipeDraft shaped = draft;
+        if (kind == RunKind.GRPO) {
+            shaped = shaped.with("grpo.prompt_tokens", shape.length());
+        } else {
+            shaped = shaped.with("data.sequence_length", shape.length());
+        }
+        if (kind == RunKind.SFT) {
+            shaped = shaped.with("data.packing", shape.packed() ? "apart" : "none");
+        }
+        if (shape.lora()) {
+            shaped = shaped.with("lora.rank", FinetuneRule.RANK)
+                    .with("lora.alpha", FinetuneRule.ALPHA)
+                    .with("lora.targets", "all-linear");
+        }
+        int microBatches = shape.rows() / shape.microBatch();
+        return shaped.with("train.global_batch", shape.rows())
+                .with("train.micro_batch", shape.microBatch())
+                .with("train.accumulate", local ? microBatches : 1)
+                .with("train.recompute_layers", shape.recomputes() ? layers : 0)
+                .with("cluster.workers.max", local ? 1 : microBatches);
+    }
+
+    @Override
+    public double stepSeconds(FinetuneRule.Shape shape) {
+        return paces.computeIfAbsent(shape, unknown -> {
+            RunSpec run = read(shaped(shape).withAll(probed)).spec();
+            return OPTIMISM
+                    * new PaceProbe(run, Workload.of(run))
+                            .plan(Layout.local(1), null)
+                            .stepSeconds();
+        });
+    }
+
+    @Override
+    public long neededBytes(FinetuneRule.Shape shape) {
+        RunSpec run = read(shaped(shape)).spec();
+        MemoryPlan plan = MemoryPlan.of(
+                ParameterTable.of(run.model().spec()),
+                run.train(),
+                1,
+                1,
+                run.data().sequenceLength(),
+                run.objective(),
+                SteelDecoder.headChunkRows(
+                        run.model().spec().vocabSize(), run.train().device()),
+                !DeviceFacts.multipliesBfloat16(Placement.of(run.train().device())));
+        return OWN_BYTES + plan.total();
+    }
+
+    @Override
+    public long memoryBytes() {
+        return local ? MachineFacts.read().memoryBytes() : Long.MAX_VALUE;
+    }
+
+    /** Reads a draft as the recipe of the folder, with the user's settings and with placeholders for required keys. */
+    private Recipe read(RecipeDraft keys) {
+        RecipeDraft complete = keys.withDefault("train.steps", 1)
+                .withDefault("train.global_batch", 1)
+                .withDefault("train.micro_batch", 1)
+                .withAll(settings);
+        Path file = folder.dir().resolve(".recipe.yaml");
+        try {
+            try {
+                Files.writeString(file, complete.yaml());
+                return RecipeOptions.read(command, file, List.of(), null);
+            } finally {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The keys of a recipe that is being chosen, with their values as YAML. Immutable. */
+final class RecipeDraft {
+    private final Map<String, String> values;
+
+    RecipeDraft() {
+        this(Map.of());
+    }
+
+    private RecipeDraft(Map<String, String> values) {
+        this.values = values;
+    }
+
+    /** @param value YAML, or a number */
+    RecipeDraft with(String key, Object value) {
+        Map<String, String> more = new LinkedHashMap<>(values);
+        more.keySet().removeIf(other -> other.startsWith(key + "."));
+        more.put(key, value.toString());
+        return new RecipeDraft(more);
+    }
+
+    RecipeDraft withDefault(String key, Object value) {
+        return values.containsKey(key) ? this : with(key, value);
+    }
+
+    RecipeDraft withText(String key, String text) {
+        return with(key, TextNode.valueOf(text));
+    }
+
+    RecipeDraft withPath(String key, String path) {
+        return with(key, "[{path: " + TextNode.valueOf(path) + "}]");
+    }
+
+    /** @param settings each {@code key=value} */
+    RecipeDraft withAll(List<String> settings) {
+        RecipeDraft draft = this;
+        for (String setting : settings) {
+            String[] parts = setting.split("=", 2);
+            if (parts.length < 2 || !parts[0].matches("\\w+(\\.\\w+)*")) {
+                throw new IllegalArgumentException(
+                        "--set " + setting + " is not of the form key=value: write for example train.seed=1");
+            }
+            draft = draft.with(parts[0], parts[1]);
+        }
+        return draft;
+    }
+
+    String yaml() {
+        StringBuilder text = new StringBuilder();
+        append(text, values, "");
+        return text.toString();
+    }
+
+    private static void append(StringBuilder text, Map<String, String> values, String indent) {
+        Map<String, Map<String, String>> sections = new LinkedHashMap<>();
+        values.forEach((key, value) -> {
+            String[] parts = key.split("\\.", 2);
+            sections.computeIfAbsent(parts[0], name -> new LinkedHashMap<>())
+                    .put(parts.length == 1 ? "" : parts[1], value);
+        });
+        sections.forEach((name, inner) -> {
+            String value = inner.remove("");
+            if (inner.isEmpty()) {
+                text.append(indent + name + ": " + value + "\n");
+            } else {
+                text.append(indent + name + ":\n");
+                append(text, inner, indent + "  ");
+            }
+        });
+    }
+}

@@ -1,0 +1,36 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.steelworks.core.spec.FieldRole;
+
+/**
+ * What the user asked for.
+ *
+ * @param model a hub name or an absolute path
+ * @param data absolute paths
+ * @param columns those that the user named
+ * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
+ * @param settings recipe keys that replace the choices, each {@code key=value}
+ */
+record Request(
+        String model,
+        List<Path> data,
+        Map<FieldRole, String> columns,
+        List<String> reward,
+        FinetuneRule.Method method,
+        double minutes,
+        List<String> settings) {
+
+    double seconds() {
+        return 60 * minutes;
+    }
+
+    /** Equal for requests that lead to the same run. */
+    String identity() {
+        return List.of(model, data, new TreeMap<>(columns), reward, method, minutes, settings)
+                .toString();
+    }
+}

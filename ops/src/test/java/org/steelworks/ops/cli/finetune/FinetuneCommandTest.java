@@ -1,0 +1,81 @@
+package org.steelworks.ops.cli.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.cli.console.CommandFailure;
+
+/** Bad input is refused before any training, and leaves no folder. */
+class FinetuneCommandTest {
+    @TempDir
+    Path folder;
+
+    private CliRun finetune(int rows, String row, Object... options) throws IOException {
+        String text = IntStream.range(0, rows)
+                .mapToObj(i -> row.replace("#", "" + i))
+                .collect(Collectors.joining("\n", "question,answer\n", "\n"));
+        Path data = Files.writeString(folder.resolve("rows.csv"), text);
+        Path model = TinyModel.write(folder.resolve("model"));
+        return CliRun.of(Stream.concat(
+                        Stream.of("finetune", model, "--data", data, "--out", folder.resolve("out")),
+                        Stream.of(options))
+                .toArray());
+    }
+
+    private void assertRefused(CliRun run, String cause) {
+        assertThat(run.err()).contains(cause);
+        assertThat(run.exitCode()).isEqualTo(CommandFailure.USAGE);
+        assertThat(folder.resolve("out")).doesNotExist();
+    }
+
+    @Test
+    void shouldRefuseFewerThanTenExamples() throws IOException {
+        assertRefused(finetune(9, "Say #,#"), "the data has 9 examples");
+    }
+
+    @Test
+    void shouldRefuseOneAnswerForAllQuestions() throws IOException {
+        assertRefused(finetune(20, "Is # a number?,yes"), "every example has the answer \"yes\"");
+    }
+
+    @Test
+    void shouldRefuseExamplesLongerThanTheContext() throws IOException {
+        assertRefused(finetune(20, "x".repeat(300) + "#,#"), "longer than the model's context of 256 tokens");
+    }
+
+    @Test
+    void shouldRefuseAColumnThatDoesNotExist() throws IOException {
+        assertRefused(finetune(20, "Say #,#", "--answer", "reply"), "reply");
+    }
+
+    @Test
+    void shouldNotReplaceAUsersFiles() throws IOException {
+        Path own = Files.writeString(
+                Files.createDirectories(folder.resolve("out/split")).resolve("train.jsonl"), "mine");
+
+        assertThat(finetune(20, "Say #,#").err()).contains("already exists");
+        assertThat(own).hasContent("mine");
+    }
+
+    @Test
+    void shouldWriteOrdersThatAreAllDifferent() throws IOException {
+        assertThat(CliRun.of("data", "example", "--task", "orders", folder).exitCode())
+                .isZero();
+
+        assertThat(Files.readAllLines(folder.resolve("orders.csv")))
+                .hasSize(4001)
+                .doesNotHaveDuplicates();
+        assertThat(Files.readAllLines(folder.resolve("corrections-test.jsonl")))
+                .hasSize(100)
+                .doesNotContainAnyElementsOf(Files.readAllLines(folder.resolve("corrections.jsonl")));
+    }
+}

@@ -1,0 +1,84 @@
+package org.steelworks.ops.cli.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.RunKind;
+
+class FinetuneRuleTest {
+    private static final FinetuneRule.Model SMALL = new FinetuneRule.Model(135_000_000, 576, 2048, true, true);
+    private static final long GIB = 1L << 30;
+
+    /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
+    private record Laptop(long memoryBytes) implements FinetuneRule.Machine {
+        @Override
+        public double stepSeconds(FinetuneRule.Shape shape) {
+            return shape.rows() * shape.length() / 200.0;
+        }
+
+        @Override
+        public long neededBytes(FinetuneRule.Shape shape) {
+            return (shape.lora() ? 2 : 8) * GIB;
+        }
+    }
+
+    private static FinetuneRule rule(FinetuneRule.Model model, long examples, List<Integer> lengths) {
+        return new FinetuneRule(
+                model, new FinetuneRule.Data(RunKind.SFT, examples, lengths, 30), FinetuneRule.Method.AUTO);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 600", "60, 600", "700, 600", "60, 36000"})
+    void shouldFillTheTimeWithEnoughData(int length, double budget) {
+        Laptop laptop = new Laptop(16 * GIB);
+
+        FinetuneRule.Choice choice = rule(SMALL, 100_000, List.of(length)).choose(laptop, budget, 20);
+
+        assertThat(choice.shape().lora()).isTrue();
+        assertThat(choice.shape().length()).isGreaterThanOrEqualTo(length);
+        assertThat(choice.shape().rows() % choice.shape().microBatch()).isZero();
+        assertThat(choice.steps() * laptop.stepSeconds(choice.shape())).isBetween(0.8 * budget, budget - 20);
+    }
+
+    @Test
+    void shouldEndEarlyWithFewExamples() {
+        FinetuneRule.Choice choice = rule(SMALL, 8, Collections.nCopies(8, 50)).choose(new Laptop(16 * GIB), 600, 20);
+
+        // 3 epochs of 8 examples, 2 at a time
+        assertThat(choice.steps()).isEqualTo(12);
+        assertThat(choice.reasons()).anyMatch(line -> line.contains("ends early"));
+    }
+
+    @Test
+    void shouldTrainABaseModelInFullOnlyIfItFits() {
+        FinetuneRule rule = rule(new FinetuneRule.Model(135_000_000, 576, 2048, true, false), 1000, List.of(50));
+
+        assertThat(rule.choose(new Laptop(16 * GIB), 600, 20).shape().lora()).isFalse();
+        assertThat(rule.choose(new Laptop(4 * GIB), 600, 20).shape().lora()).isTrue();
+        assertThatThrownBy(() -> rule.choose(new Laptop(GIB), 600, 20))
+                .hasMessageContaining("needs 2.0 GiB of memory, and this machine has 1.0 GiB");
+    }
+
+    @Test
+    void shouldLeaveOutAnExampleThatExceedsTheContextAndSaySo() {
+        List<Integer> lengths = new ArrayList<>(Collections.nCopies(99, 100));
+        lengths.add(5000);
+
+        FinetuneRule.Choice choice = rule(SMALL, 100, lengths).choose(new Laptop(16 * GIB), 600, 20);
+
+        assertThat(choice.shape().length()).isLessThanOrEqualTo(512);
+        assertThat(choice.reasons()).anyMatch(line -> line.contains("1.0 %") && line.contains("context is 2,048"));
+    }
+
+    @Test
+    void shouldRefuseATimeTooShortForOneStep() {
+        assertThatThrownBy(() -> rule(SMALL, 1000, List.of(1000)).choose(new Laptop(16 * GIB), 6, 20))
+                .hasMessageContaining("give --minutes");
+    }
+}
