@@ -297,7 +297,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         spec.commandLine()
                 .getErr()
                 .println("Submitted. With the same --cluster, steel logs " + id
-                        + " shows the held-out loss, and steel download " + id + " fetches the model.");
+                        + " shows its progress, and steel download " + id + " fetches the model.");
         return 0;
     }
 
