@@ -4,7 +4,7 @@
     python bench/decode.py --model FOLDER [--int8] [--threads 1 2] [--pairs 3] [--steel ./steel]
 
 llama.cpp gets a GGUF export of FOLDER: bf16 if config.json says so, f32 otherwise, and q8_0 with --int8.
-Both servers stay loaded and take turns.
+Both servers stay loaded and take turns. Whole answers are also timed beside transformers in fp32, as one batch.
 Prints one line of JSON for each case, with median tokens per second and the median of the pairs' ratios.
 """
 
@@ -66,10 +66,28 @@ def seconds(ask: Ask, prompts: list[list[int]], tokens: int, ends: list[int]) ->
         return time.perf_counter() - began
 
 
-def report(case: dict[str, Any], pairs: list[list[float]]) -> None:
+def transformers_seconds(folder: str, threads: int) -> Callable[[list[list[int]]], float]:
+    import torch
+    import transformers
+
+    torch.set_num_threads(threads)
+    model = transformers.AutoModelForCausalLM.from_pretrained(folder, torch_dtype=torch.float32)
+    model.generation_config = transformers.GenerationConfig(max_new_tokens=NEW_TOKENS, pad_token_id=0)
+
+    def answer(prompts: list[list[int]]) -> float:
+        ids, began = torch.tensor(prompts), time.perf_counter()
+        written = model.generate(ids, attention_mask=torch.ones_like(ids))
+        assert written.shape[1] == ids.shape[1] + NEW_TOKENS
+        return time.perf_counter() - began
+
+    answer([[1]])
+    return answer
+
+
+def report(case: dict[str, Any], pairs: list[list[float]], baseline: str = "llama.cpp") -> None:
     ours, theirs = (round(statistics.median(side), 1) for side in zip(*pairs, strict=True))
     ratio = round(statistics.median(one / other for one, other in pairs), 2)
-    print(json.dumps(case | {"steel": ours, "llama.cpp": theirs, "ratio": ratio}), flush=True)
+    print(json.dumps(case | {"steel": ours, baseline: theirs, "ratio": ratio}), flush=True)
 
 
 def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
@@ -94,6 +112,11 @@ def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
             report({"threads": threads, "case": "decode", "sequences": count, "positions": positions}, pairs)
     pairs = [[PREFILL / seconds(ask, [prompt(PREFILL)], 1, ends) for ask in servers] for _ in range(a.pairs)]
     report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
+    sides = [lambda prompts: seconds(servers[0], prompts, NEW_TOKENS, ends), transformers_seconds(a.model, threads)]
+    for count in (1, SEQUENCES):
+        batches = [[prompt(min(POSITIONS)) for _ in range(count)] for _ in range(a.pairs)]
+        pairs = [[count * NEW_TOKENS / side(batch) for side in sides] for batch in batches]
+        report({"threads": threads, "case": "answer", "sequences": count}, pairs, "transformers")
 
 
 def export(a: argparse.Namespace, folder: str) -> str:
