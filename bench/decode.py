@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures steel serve beside llama.cpp's server, with the same weights and the same requests.
 
-    python bench/decode.py --model FOLDER [--int8] [--threads 1 2] [--pairs 3] [--steel ./steel]
+    python bench/decode.py --model FOLDER [--int8] [--threads 1 2] [--decode 8x16 1x1024] [--pairs 3] [--steel ./steel]
 
 llama.cpp gets a GGUF export of FOLDER: bf16 if config.json says so, f32 otherwise, and q8_0 with --int8.
 Both servers stay loaded and take turns. Whole answers are also timed beside transformers in fp32, as one batch.
@@ -26,6 +26,7 @@ NEW_TOKENS = 24
 PREFILL = 512
 SEQUENCES = 8
 POSITIONS = (16, 1024)
+DECODE = [f"{count}x{positions}" for positions in POSITIONS for count in (SEQUENCES, 1)]
 Ask = Callable[[dict[str, Any]], dict[str, Any]]
 
 
@@ -103,13 +104,12 @@ def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
         first = seconds(ask, prompts, 1, ends)
         return len(prompts) * NEW_TOKENS / (seconds(ask, prompts, 1 + NEW_TOKENS, ends) - first)
 
-    for positions in a.positions:
-        prompts = [prompt(positions) for _ in range(SEQUENCES)]
+    for count, positions in (map(int, case.split("x")) for case in a.decode):
+        prompts = [prompt(positions) for _ in range(count)]
         for ask in servers:
             seconds(ask, prompts, 8, ends)
-        for count in (SEQUENCES, 1):
-            pairs = [[decode(ask, prompts[:count]) for ask in servers] for _ in range(a.pairs)]
-            report({"threads": threads, "case": "decode", "sequences": count, "positions": positions}, pairs)
+        pairs = [[decode(ask, prompts) for ask in servers] for _ in range(a.pairs)]
+        report({"threads": threads, "case": "decode", "sequences": count, "positions": positions}, pairs)
     pairs = [[PREFILL / seconds(ask, [prompt(PREFILL)], 1, ends) for ask in servers] for _ in range(a.pairs)]
     report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
     sides = [lambda prompts: seconds(servers[0], prompts, NEW_TOKENS, ends), transformers_seconds(a.model, threads)]
@@ -148,7 +148,7 @@ def main() -> None:
     parser.add_argument("--model", required=True)
     parser.add_argument("--int8", action="store_true")
     parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
-    parser.add_argument("--positions", type=int, nargs="+", default=POSITIONS)
+    parser.add_argument("--decode", nargs="+", default=DECODE, choices=DECODE, help="sequences x positions")
     parser.add_argument("--pairs", type=int, default=3)
     a = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
