@@ -475,7 +475,13 @@ class RunCoordinatorActorTest {
 
         workers.get(1).doubt();
 
-        awaitRunning(2);
+        // a worker that registers late joins in a further generation
+        await().atMost(DEADLINE)
+                .until(
+                        this::status,
+                        s -> s.phase() == CoordinatorMachine.Phase.RUNNING
+                                && s.generation() >= 2
+                                && s.members().size() == 2);
         String why = workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
                 + " step 4: the memory of one of them was corrupted after step 3";
         assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, why));
