@@ -229,7 +229,7 @@ class CudaCommandsSystemTest {
 
         assertThat(said).contains("Stand-in, 80", "the driver locks memory", "tokens/s", "bf16-mixed, qwen3: ");
         JsonNode report = JSON.readTree(file.toFile());
-        assertThat(report.path("self_test")).hasSize(24).allSatisfy(test -> {
+        assertThat(report.path("self_test")).hasSize(26).allSatisfy(test -> {
             assertThat(test.path("repeatable").asBoolean()).as("%s", test).isTrue();
             assertThat(test.path("difference").asDouble()).as("of zeros").isEqualTo(1);
         });
