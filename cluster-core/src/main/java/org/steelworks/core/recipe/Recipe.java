@@ -33,12 +33,17 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
 
     /** The text of {@code recipe.resolved.yaml}: the keys written out; reading it gives the same run. */
     public String resolvedYaml() {
-        return yaml(false);
+        return yaml(false, false);
     }
 
     /** The same with the origin of every value behind it, as {@code config print} shows it. */
     public String withOrigins() {
-        return yaml(true);
+        return yaml(true, true);
+    }
+
+    /** The lines of {@link #resolvedYaml}, each with its origin. Unlike {@link #withOrigins}, it has no further keys. */
+    public String resolvedWithOrigins() {
+        return yaml(true, false);
     }
 
     /** Where a key was given, as an error names it. */
@@ -51,11 +56,11 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
                 .orElse("recipe");
     }
 
-    private String yaml(boolean origins) {
+    private String yaml(boolean origins, boolean allKeys) {
         StringBuilder out = new StringBuilder();
         String[] open = {};
         for (Setting setting : settings) {
-            if (!origins
+            if (!allKeys
                     && setting.origin().kind() == Origin.Kind.BUILT_IN
                     && !RecipeKeys.alwaysWritten(setting.key())) {
                 continue;
@@ -79,7 +84,7 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         if (!stages.isEmpty()) {
             out.append(RecipeKeys.STAGES).append(":\n");
             stages.forEach(stage -> out.append("  - ")
-                    .append(LINE.matcher(stage.yaml(origins)).replaceAll("    ").substring("    ".length())));
+                    .append(LINE.matcher(stage.yaml(origins, allKeys)).replaceAll("    ").substring("    ".length())));
         }
         return out.toString();
     }

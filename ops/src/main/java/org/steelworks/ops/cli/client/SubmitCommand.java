@@ -131,7 +131,7 @@ public final class SubmitCommand implements Callable<Integer> {
 
     /** The cluster counts lines in the resolved text, which its user has not seen: those of the file take their place. */
     static String placed(String message, Recipe read) {
-        String[] lines = read.withOrigins().split("\n");
+        String[] lines = read.resolvedWithOrigins().split("\n");
         return PLACE.matcher(message).replaceAll(place -> {
             int line = Integer.parseInt(place.group(1)) - 1;
             int origin = line < lines.length ? lines[line].lastIndexOf(ORIGIN) : -1;
