@@ -84,7 +84,9 @@ public record Recipe(RunSpec spec, List<Setting> settings, List<Recipe> stages) 
         if (!stages.isEmpty()) {
             out.append(RecipeKeys.STAGES).append(":\n");
             stages.forEach(stage -> out.append("  - ")
-                    .append(LINE.matcher(stage.yaml(origins, allKeys)).replaceAll("    ").substring("    ".length())));
+                    .append(LINE.matcher(stage.yaml(origins, allKeys))
+                            .replaceAll("    ")
+                            .substring("    ".length())));
         }
         return out.toString();
     }
