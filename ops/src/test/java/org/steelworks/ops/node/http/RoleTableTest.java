@@ -86,6 +86,7 @@ class RoleTableTest {
             "data.system",
             "train.optimizer.no_decay",
             "eval.tasks",
+            "lora.targets",
             "prepare.skip_operators",
             "data.fields.answer",
             "data.fields.chosen",

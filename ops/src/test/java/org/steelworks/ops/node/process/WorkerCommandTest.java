@@ -20,7 +20,11 @@ class WorkerCommandTest {
     void shouldOfferTheWorkerToTheOomKillerBeforeItsNode(@TempDir Path dir) throws IOException {
         int node = adjustment(ProcessHandle.current().pid());
 
-        Process worker = new WorkerCommand(List.of("cat"), Map.of(), dir.resolve("worker.log")).start();
+        // stands in for java, and ignores its flags
+        Path program = Files.writeString(dir.resolve("java"), "#!/bin/sh\nexec cat\n");
+        assertThat(program.toFile().setExecutable(true)).isTrue();
+
+        Process worker = new WorkerCommand(List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
         try {
             assertThat(adjustment(worker.pid())).isEqualTo(Math.min(1000, node + 500));
             assertThat(adjustment(ProcessHandle.current().pid())).isEqualTo(node);
