@@ -16,6 +16,7 @@ import statistics
 import subprocess
 import tempfile
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -34,9 +35,12 @@ def steel_server(url: str) -> Ask:
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
     def ask(request: dict[str, Any]) -> dict[str, Any]:
-        with direct.open(url + "/v1/completions", json.dumps(request).encode()) as response:
-            answer: dict[str, Any] = json.load(response)
-            return answer
+        try:
+            with direct.open(url + "/v1/completions", json.dumps(request).encode()) as response:
+                answer: dict[str, Any] = json.load(response)
+                return answer
+        except urllib.error.HTTPError as error:
+            raise RuntimeError(f"steel serve answered {error.code}: {error.read().decode()}") from error
 
     return ask
 
