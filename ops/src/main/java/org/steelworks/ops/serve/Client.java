@@ -1,17 +1,34 @@
 package org.steelworks.ops.serve;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Locale;
+import org.apache.pekko.http.javadsl.model.HttpProtocols;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /** Whoever is at the other end of a connection. */
 final class Client {
-    private final AtomicBoolean gone = new AtomicBoolean();
+    private volatile boolean gone;
+    private volatile boolean endsWithBody;
 
-    /** The connection ended. */
-    void leave() {
-        gone.set(true);
+    /**
+     * Notes a request and returns it. If the connection's last request has a body that arrives after its headers, Pekko HTTP
+     * ends the stream of requests with that body, although the client still waits.
+     */
+    HttpRequest sent(HttpRequest request) {
+        boolean last = request.protocol().equals(HttpProtocols.HTTP_1_0)
+                || request.getHeader("Connection")
+                        .filter(header ->
+                                header.value().toLowerCase(Locale.ROOT).contains("close"))
+                        .isPresent();
+        endsWithBody = last && !request.entity().isStrict();
+        return request;
+    }
+
+    /** The connection's stream of requests has ended. */
+    void requestsEnded(boolean failed) {
+        gone = failed || !endsWithBody;
     }
 
     boolean gone() {
-        return gone.get();
+        return gone;
     }
 }

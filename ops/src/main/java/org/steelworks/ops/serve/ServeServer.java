@@ -102,8 +102,9 @@ final class ServeServer implements AutoCloseable {
         Client client = new Client();
         connection.handleWith(
                 Flow.of(HttpRequest.class)
+                        .map(client::sent)
                         .watchTermination((nothing, done) -> {
-                            done.whenComplete((finished, failure) -> client.leave());
+                            done.whenComplete((finished, failure) -> client.requestsEnded(failure != null));
                             return nothing;
                         })
                         .via(IdleConnection.handler(request -> answer(request, client), IDLE, materializer)),

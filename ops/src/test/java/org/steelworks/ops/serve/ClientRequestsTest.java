@@ -91,6 +91,23 @@ class ClientRequestsTest {
         }
     }
 
+    /** Python's urllib sends such requests. Waiting for "100 Continue" puts the body after the headers. */
+    @Test
+    void shouldAnswerALastRequestWhoseBodyArrivesAfterItsHeaders() throws IOException {
+        String body = "{\"prompt\":[5,6,7],\"max_tokens\":50,\"temperature\":0}";
+        String head = "POST /v1/completions HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+                + "Expect: 100-continue\r\nContent-Length: " + body.length() + "\r\n\r\n";
+        for (int i = 0; i < 10; i++) {
+            try (Socket socket =
+                    new Socket("127.0.0.1", URI.create(serving.url()).getPort())) {
+                socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+                assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+                socket.getOutputStream().write(body.getBytes(StandardCharsets.US_ASCII));
+                assertThat(socket.getInputStream().readAllBytes()).asString().contains("HTTP/1.1 200");
+            }
+        }
+    }
+
     @Test
     void shouldDescribeAModelWhoseNameHasASlash() throws IOException {
         for (String name : List.of("org/tiny+1", "org%2Ftiny%2B1")) {
