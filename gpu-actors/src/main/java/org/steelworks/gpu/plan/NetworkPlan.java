@@ -14,6 +14,12 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
     /** Share of the last micro-batch during which gradients already travel: about half of its backward pass. */
     private static final double OVERLAP = 1.0 / 3;
 
+    /**
+     * How much more CPU time a byte costs a training step than a transfer alone. Transfers and kernels evict each other's data from the
+     * CPU's caches. Measured in the lab: the transfer threads account for half of it, and slower kernels for the rest.
+     */
+    private static final double CONTENTION = 2.5;
+
     /** The rate at which a machine's threads copy and encrypt. */
     public double dataPlaneBytesPerSecond() {
         return threads / cpuSecondsPerByte;
@@ -35,7 +41,7 @@ public record NetworkPlan(double linkBytesPerSecond, double cpuSecondsPerByte, i
     public double added(TrafficPlan traffic, double stepSeconds, long microBatches, double busyCores, double cores) {
         double seconds = seconds(traffic);
         double delay = seconds - Math.min(seconds / 2, stepSeconds / microBatches * OVERLAP);
-        double cpuSeconds = (traffic.gradients() + traffic.results()) * cpuSecondsPerByte;
+        double cpuSeconds = (traffic.gradients() + traffic.results()) * cpuSecondsPerByte * CONTENTION;
         double idleCpuSeconds = stepSeconds * Math.max(0, cores - busyCores);
         return Math.max(delay, (cpuSeconds - idleCpuSeconds) / cores);
     }

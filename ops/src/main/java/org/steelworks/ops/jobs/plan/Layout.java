@@ -16,6 +16,9 @@ public record Layout(int workers, int machines, boolean lab) {
     /** A machine's node, its media driver and the workers' polling threads use this part of a core. Measured in the lab. */
     private static final double BACKGROUND_CORES = 0.2;
 
+    /** The same with several machines, whose drivers also poll the network and whose nodes watch each other. */
+    private static final double NETWORK_BACKGROUND_CORES = 0.28;
+
     public static Layout local(int workers) {
         return new Layout(workers, 1, false);
     }
@@ -38,7 +41,7 @@ public record Layout(int workers, int machines, boolean lab) {
     /** Cores that one machine has for computing and for transfers. */
     public double cores() {
         double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
-        return Math.max(all / 2, all - BACKGROUND_CORES);
+        return Math.max(all / 2, all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
     }
 
     /** Holders of each bucket. */
