@@ -256,7 +256,9 @@ record FinetuneRule(Model model, Data data, Method method) {
             imitation = 2e-3;
         }
         boolean imitates = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
-        double rate = imitates ? imitation : imitation / (lora ? 6 : 10);
+        // few groups of a short GRPO run have different rewards, so each of them must move the adapter far
+        double adapterShare = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
+        double rate = imitation * (imitates ? 1 : lora ? adapterShare : 1.0 / 10);
         return new BigDecimal(rate).round(new MathContext(2)).doubleValue();
     }
 

@@ -58,6 +58,9 @@ final class Planner implements FinetuneRule.Machine {
     /** The probe leaves out the time that a worker waits for the node, and its few layers stay in the CPU's cache. */
     private static final double OPTIMISM = 1.15;
 
+    /** The same for GRPO, as measured with SmolLM2-135M. */
+    private static final double GRPO_OPTIMISM = 1.6;
+
     private static final int COMPLETIONS = 8;
 
     private final CommandSpec command;
@@ -235,7 +238,12 @@ final class Planner implements FinetuneRule.Machine {
             draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
         } else if (kind == RunKind.GRPO) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
-            draft = draft.with("grpo.completions", COMPLETIONS).with("grpo.temperature", 1.0);
+            // a model that was just fine-tuned hardly varies its answers, and a short run needs no reference pass to
+            // stay near it
+            draft = draft.with("grpo.completions", COMPLETIONS)
+                    .with("grpo.temperature", 1.0)
+                    .with("grpo.entropy", 0.01)
+                    .with("grpo.kl", 0.0);
             draft = builtIn
                     ? draft.with("grpo.reward.name", request.reward().get(0))
                     : draft.with("grpo.reward.command", new ObjectMapper().valueToTree(request.reward()));
@@ -345,7 +353,7 @@ final class Planner implements FinetuneRule.Machine {
     public double stepSeconds(FinetuneRule.Shape shape) {
         return paces.computeIfAbsent(shape, unknown -> {
             RunSpec run = read(shaped(shape).withAll(probed)).spec();
-            return OPTIMISM
+            return (kind == RunKind.GRPO ? GRPO_OPTIMISM : OPTIMISM)
                     * new PaceProbe(run, Workload.of(run))
                             .plan(Layout.local(1), null)
                             .stepSeconds();
