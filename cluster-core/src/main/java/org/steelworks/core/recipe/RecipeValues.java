@@ -105,6 +105,15 @@ final class RecipeValues {
         if (RecipeKeys.has(path)) {
             given.put(path, value);
             keyPlaces.put(path, keyPlace);
+        } else if (path.equals("lora")
+                && value instanceof YamlValue.Fields keys
+                && keys.fields().isEmpty()) {
+            problem(
+                    Code.MISSING_KEY,
+                    keyPlace,
+                    "lora.rank",
+                    "without it the run would train all weights",
+                    "Add lora.rank, such as 16, or remove the section lora");
         } else if (RecipeKeys.isSection(path)) {
             add(path, keyPlace, value);
         } else {

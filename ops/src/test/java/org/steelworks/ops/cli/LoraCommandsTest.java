@@ -145,6 +145,7 @@ class LoraCommandsTest {
                     {rank: 2, targets: [embed_tokens]}    | is the embedding
                     {rank: 2, targets: []}                | is an empty list
                     {alpha: 16}                           | without lora.rank
+            {}                                    | would train all weights
                     """)
     void aRecipeWithAWrongAdapterIsRefused(String lora, String reason) {
         assertThatThrownBy(() -> read(lora, "base"))
