@@ -35,8 +35,9 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
      *
      * @param text or null
      * @param reject or null
+     * @param number of the line, row or element, from 1
      */
-    record Row(String text, Reject reject) {}
+    record Row(String text, Reject reject, long number) {}
 
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
         FormatScan.Found found = fields == FieldRule.WANJUAN
@@ -69,7 +70,7 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
                 }
             }
             for (long blank = records.blankLines(); blank > 0; blank--) {
-                rows.accept(new Row(null, null));
+                rows.accept(new Row(null, null, 0));
             }
         }
     }
@@ -80,11 +81,11 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
             record = parser.parse(line);
         }
         if (record instanceof RawRecord.Text text) {
-            return new Row(text.text(), null);
+            return new Row(text.text(), null, line.number());
         }
         String reason = record instanceof RawRecord.Malformed malformed
                 ? malformed.reason()
                 : record instanceof RawRecord.Skipped skipped ? skipped.reason() : "text is null";
-        return new Row(null, new Reject(file.name(), line.number(), reason, RecordParser.excerpt(line)));
+        return new Row(null, new Reject(file.name(), line.number(), reason, RecordParser.excerpt(line)), line.number());
     }
 }

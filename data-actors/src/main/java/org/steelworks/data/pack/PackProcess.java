@@ -2,8 +2,12 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.LineSource;
@@ -11,6 +15,8 @@ import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.FormatScan;
 import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.shard.SourceFile;
+import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
 import org.steelworks.text.StrictUtf8;
@@ -27,11 +33,16 @@ final class PackProcess {
     private final Packer packer;
     private final int[] documentEnd;
     private final PackRules rules;
-    private final List<String> group = new ArrayList<>();
+    private final SourceWriter sources;
+    private final List<PackInput.Row> group = new ArrayList<>();
+    /** Of the texts that the encoder has not handed back yet. */
+    private final Deque<SourceFile.Source> encoding = new ArrayDeque<>();
+
     private String stopReason = "";
 
     /** @param documentEnd ids that follow each document */
-    PackProcess(Shared shared, Packer packer, int[] documentEnd) {
+    PackProcess(Shared shared, Packer packer, SourceWriter sources, int[] documentEnd) {
+        this.sources = sources;
         this.shared = shared;
         this.packer = packer;
         this.documentEnd = documentEnd;
@@ -61,7 +72,7 @@ final class PackProcess {
     private void read(InputFiles.Input file) throws IOException {
         if (rules instanceof PackRules.Corrected corrected) {
             try {
-                PackInput.open(file, corrected.fields()).forEach(this::take, read -> {
+                PackInput.open(file, corrected.fields()).forEach(row -> take(file, row), read -> {
                     shared.tally().report(file, read, packer.sealed());
                 });
             } catch (FormatScan.NotRead e) {
@@ -102,14 +113,19 @@ final class PackProcess {
                 file.path() + ": cannot be read (" + e.getMessage() + "); repair or remove it, then pack again", e);
     }
 
-    private void take(PackInput.Row row) {
+    private void take(InputFiles.Input file, PackInput.Row row) {
         if (row.reject() != null) {
             shared.quarantine().add(row.reject());
         } else if (row.text() == null) {
             shared.tally().blankLine();
         } else {
-            shared.encoder().add(row.text(), this::append);
+            encode(file, row.number(), row.text());
         }
+    }
+
+    private void encode(InputFiles.Input file, long record, String text) {
+        encoding.add(new SourceFile.Source(file.name(), record));
+        shared.encoder().add(text, this::append);
     }
 
     /** One row by Steel-LLM's rules; {@code complete} is false for a line that exceeds the limit. */
@@ -134,7 +150,7 @@ final class PackProcess {
             return;
         }
         String text = ((FieldRule.Text) row).text();
-        group.add(text);
+        group.add(new PackInput.Row(text, null, line.number()));
         // The original counts the rows of a file that it accepted, so a group never spans files.
         if (group.size() == ((PackRules.Original) rules).groupRows()) {
             release(file, line.number());
@@ -143,14 +159,14 @@ final class PackProcess {
 
     /** Encodes the rows held back; by the original's rules one that cannot be encoded stops the process. */
     private void release(InputFiles.Input file, long line) {
-        for (String text : group) {
-            if (Tokenizer.unpairedSurrogate(text) >= 0) {
+        for (PackInput.Row row : group) {
+            if (Tokenizer.unpairedSurrogate(row.text()) >= 0) {
                 stop(file, line, "a text of the group holds half of a surrogate pair");
                 return;
             }
         }
-        for (String text : group) {
-            shared.encoder().add(text + PackRules.Original.DOCUMENT_END, this::append);
+        for (PackInput.Row row : group) {
+            encode(file, row.number(), row.text() + PackRules.Original.DOCUMENT_END);
         }
         group.clear();
     }
@@ -168,8 +184,14 @@ final class PackProcess {
     }
 
     private void append(int[] ids) {
-        packer.append(ids);
-        packer.append(documentEnd);
-        shared.tally().document(ids.length + documentEnd.length);
+        int[] tokens = Arrays.copyOf(ids, ids.length + documentEnd.length);
+        System.arraycopy(documentEnd, 0, tokens, ids.length, documentEnd.length);
+        try {
+            sources.add(encoding.remove(), packer.tokens(), tokens);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        packer.append(tokens);
+        shared.tally().document(tokens.length);
     }
 }

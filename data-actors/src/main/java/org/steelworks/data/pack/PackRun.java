@@ -9,6 +9,7 @@ import org.steelworks.data.order.PythonRandom;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
+import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
 import org.steelworks.data.shard.format.TokenType;
@@ -120,9 +121,12 @@ public final class PackRun {
                 spec.shardTokens(),
                 spec.cutsSingleShard(),
                 pad());
-        try (ShardWriter writer = new ShardWriter(folder.aside(), prefix, format)) {
+        try (ShardWriter writer = new ShardWriter(folder.aside(), prefix, format);
+                SourceWriter sources = writer.sources(eos())) {
             Packer packer = new Packer(spec.shardTokens(), writer);
-            RemainderRule.Decision decision = new PackProcess(shared, packer, documentEnd).run(files, remainder);
+            RemainderRule.Decision decision =
+                    new PackProcess(shared, packer, sources, documentEnd).run(files, remainder);
+            sources.finish();
             notes.add(prefix + ": " + decision.reason());
             shards.addAll(writer.sealed());
         }

@@ -3,6 +3,7 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -17,6 +18,7 @@ public final class RowFolder implements AutoCloseable {
 
     private final ShardFolder folder;
     private final ShardWriter writer;
+    private final SourceWriter sources;
     private final int rowLength;
     private final long shardRows;
     private long rows;
@@ -37,12 +39,20 @@ public final class RowFolder implements AutoCloseable {
                 folder.aside(),
                 PREFIX,
                 new ShardWriter.Format(TokenType.INT32, rowLength, shardRows * rowLength, true, padding));
+        this.sources = writer.sources(-1);
     }
 
-    /** Adds a row of the folder's length. */
-    public void add(int[] row) throws IOException {
+    /**
+     * Adds a row of the folder's length.
+     *
+     * @param examples the records that it was made of
+     */
+    public void add(int[] row, List<SourceFile.Source> examples) throws IOException {
         if (row.length != rowLength) {
             throw new IllegalArgumentException("a row has " + row.length + " numbers, those here have " + rowLength);
+        }
+        for (int i = 0; i < examples.size(); i++) {
+            sources.add(examples.get(i), rows * rowLength + i);
         }
         try {
             writer.tokens(row, 0, row.length);
@@ -75,6 +85,7 @@ public final class RowFolder implements AutoCloseable {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
+        sources.finish();
         int end = tokenizer.special().eos().orElse(0);
         folder.publish(new ShardIndex(
                 rowLength,
@@ -90,7 +101,9 @@ public final class RowFolder implements AutoCloseable {
     /** Forgets rows that were not published. */
     @Override
     public void close() throws IOException {
-        writer.close();
+        try (sources) {
+            writer.close();
+        }
         if (!published) {
             folder.abandon();
         }

@@ -91,6 +91,15 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         }
     }
 
+    /**
+     * A writer of the source files of these shards.
+     *
+     * @param end the token that ends a document
+     */
+    public SourceWriter sources(int end) {
+        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end);
+    }
+
     private void openIfNeeded() throws IOException {
         if (channel == null) {
             digest = Sha256.digest();

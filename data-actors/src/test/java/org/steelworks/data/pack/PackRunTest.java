@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -22,10 +23,13 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.FileDigest;
 import org.steelworks.data.shard.MappedShard;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -195,7 +199,8 @@ class PackRunTest {
         PackRun.run(spec("out", 4, 1), p -> {});
         try (Stream<Path> files = Files.list(folder.resolve("out"))) {
             assertThat(files.map(f -> f.getFileName().toString()))
-                    .containsExactlyInAnyOrder("index.json", "shard_0000000000.bin", "tokenizer");
+                    .containsExactlyInAnyOrder(
+                            "index.json", "shard_0000000000.bin", "shard_0000000000.sources", "tokenizer");
         }
         try (Tokenizer copy = Tokenizer.open(folder.resolve("out/tokenizer"))) {
             assertThat(copy.digest())
@@ -325,6 +330,50 @@ class PackRunTest {
     private PackSpec byOriginalRules() {
         return new PackSpec(
                 List.of(in), tokenizer, folder.resolve("out"), 4, 1, new PackRules.Original(SourceSet.SKY, 1, 1), 2);
+    }
+
+    /** Each letter of these texts is one token, so the test knows the record of every token. */
+    @ParameterizedTest
+    @CsvSource({"7, 5, 30", "65, 64, 12", "33, 400, 3000"})
+    void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int longest) throws IOException {
+        Random random = new Random(block);
+        List<SourceFile.Source> ofToken = new ArrayList<>();
+        for (String file : List.of("a.jsonl", "b.jsonl")) {
+            StringBuilder lines = new StringBuilder();
+            for (int line = 1; line <= 12_000 / longest; line++) {
+                int letters = random.nextInt(longest);
+                boolean unusable = random.nextInt(50) == 0;
+                lines.append(
+                        unusable
+                                ? (line % 2 == 0 ? "" : "{\"text\": null}")
+                                : "{\"text\": \"" + "x".repeat(letters) + "\"}");
+                lines.append('\n');
+                ofToken.addAll(Collections.nCopies(unusable ? 0 : letters + 1, new SourceFile.Source(file, line)));
+            }
+            Files.writeString(in.resolve(file), lines);
+        }
+
+        ShardIndex index =
+                PackRun.run(spec("out", block, blocksPerShard), p -> {}).index();
+
+        int token = 0;
+        long shardBytes = 0;
+        long sourceBytes = 0;
+        for (ShardIndex.Shard shard : index.shards()) {
+            Path file = folder.resolve("out").resolve(shard.file());
+            try (MappedShard mapped = MappedShard.open(file, block)) {
+                for (int b = 0; b < mapped.blocks() && token < ofToken.size(); b++, token += block) {
+                    List<SourceFile.Source> expected = ofToken.subList(token, Math.min(token + block, ofToken.size()));
+                    assertThat(SourceFile.sources(mapped, b))
+                            .isEqualTo(expected.stream().distinct().toList());
+                }
+            }
+            shardBytes += Files.size(file);
+            sourceBytes += Files.size(file.resolveSibling(shard.file().replace(".bin", ".sources")));
+        }
+        assertThat(token).isGreaterThanOrEqualTo(ofToken.size());
+        // gzip's frame alone is more than 2 % of the first case's shards of 94 bytes
+        assertThat(sourceBytes).isLessThan(block == 7 ? shardBytes * 2 : shardBytes / 50);
     }
 
     private PackSpec spec(String out, int block, int blocksPerShard) {

@@ -2,8 +2,10 @@ package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.data.shard.RowFolder;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Conversations, each in a row of its own or several together. */
@@ -34,22 +36,22 @@ final class ConversationSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example) throws IOException {
+    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         int[] tokens = example.rows().get(0);
         examples++;
         learnt += ExampleCoder.learnt(tokens);
         if (packer == null) {
-            write(tokens);
+            write(new RowPacker.Row(tokens, List.of(source)));
             return;
         }
-        int[] full = packer.add(tokens);
+        RowPacker.Row full = packer.add(tokens, source);
         if (full != null) {
             write(full);
         }
     }
 
-    private void write(int[] tokens) throws IOException {
-        folder.add(padded(tokens, length, place.pad()));
+    private void write(RowPacker.Row row) throws IOException {
+        folder.add(padded(row.tokens(), length, place.pad()), row.sources());
     }
 
     static int[] padded(int[] tokens, int length, int pad) {
@@ -66,7 +68,7 @@ final class ConversationSink implements RowSink {
     @Override
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         if (packer != null) {
-            for (int[] row : packer.rest()) {
+            for (RowPacker.Row row : packer.rest()) {
                 write(row);
             }
         }

@@ -8,6 +8,8 @@ import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.read.input.RowFile;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -128,7 +130,8 @@ public final class ExampleRows {
         double share = request.examples().validationShare();
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
-                (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train).add(example);
+                (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train)
+                        .add(example, new SourceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof Outcome.SetAside row) {
                 if (row.isFatal()) {
                     throw new IOException(SetAsideFile.place(file, row));
@@ -136,6 +139,13 @@ public final class ExampleRows {
                 aside.add(file, row);
             }
         });
+    }
+
+    /** The file's path from the folder that holds the recipe's path, so that the rows do not depend on where the files are. */
+    private static String name(ExampleFiles files, RowFile file) {
+        Path above = Path.of(files.source().path()).getParent();
+        return (above != null && file.path().startsWith(above) ? above.relativize(file.path()) : file.path())
+                .toString();
     }
 
     /** Each path of the recipe has something to give. */

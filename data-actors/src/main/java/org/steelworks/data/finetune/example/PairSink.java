@@ -7,6 +7,7 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.data.shard.RowFolder;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Pairs of answers with what the reference thinks of them, which is asked once all pairs are known. */
@@ -29,8 +30,8 @@ final class PairSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example) throws IOException {
-        spool.add(example);
+    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+        spool.add(example, source);
         example.rows().forEach(tokens -> learnt += ExampleCoder.learnt(tokens));
     }
 
@@ -44,21 +45,23 @@ final class PairSink implements RowSink {
         try (RowFolder folder =
                 new RowFolder(place.folder(), place.tokenizer(), sampleLength, MarkedToken.padding(place.pad()))) {
             List<int[]> group = new ArrayList<>();
-            spool.forEach((rows, fields) -> {
+            List<SourceFile.Source> sources = new ArrayList<>();
+            spool.forEach((rows, fields, source) -> {
+                sources.add(source);
                 group.add(PairSample.of(
                         ConversationSink.padded(rows[0], row, place.pad()),
                         ConversationSink.padded(rows[1], row, place.pad())));
                 if (group.size() == TOGETHER) {
-                    write(group, folder);
+                    write(group, sources, folder);
                 }
             });
-            write(group, folder);
+            write(group, sources, folder);
             folder.publish(tokenizer);
             return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), folder.rows(), learnt);
         }
     }
 
-    private void write(List<int[]> group, RowFolder folder) throws IOException {
+    private void write(List<int[]> group, List<SourceFile.Source> sources, RowFolder folder) throws IOException {
         if (group.isEmpty()) {
             return;
         }
@@ -69,8 +72,9 @@ final class PairSink implements RowSink {
         double[] sums = reference.score(rows, 2 * group.size());
         for (int i = 0; i < group.size(); i++) {
             PairSample.keep(group.get(i), (float) sums[2 * i], (float) sums[2 * i + 1]);
-            folder.add(group.get(i));
+            folder.add(group.get(i), List.of(sources.get(i)));
         }
+        sources.clear();
         group.clear();
     }
 

@@ -2,9 +2,11 @@ package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
 import org.steelworks.data.shard.RowFolder;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Prompts with what their reward needs. */
@@ -19,8 +21,8 @@ final class PromptSink implements RowSink {
     }
 
     @Override
-    public void add(Outcome.Used example) throws IOException {
-        spool.add(example);
+    public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
+        spool.add(example, source);
         int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
         longest = Math.max(longest, PromptSample.length(example.rows().get(0).length, bytes));
     }
@@ -39,7 +41,8 @@ final class PromptSink implements RowSink {
     public RowsReport.RowSet publish(Tokenizer tokenizer, int sampleLength) throws IOException {
         try (RowFolder folder =
                 new RowFolder(place.folder(), place.tokenizer(), sampleLength, MarkedToken.padding(place.pad()))) {
-            spool.forEach((rows, fields) -> folder.add(PromptSample.of(rows[0], fields, sampleLength)));
+            spool.forEach((rows, fields, source) ->
+                    folder.add(PromptSample.of(rows[0], fields, sampleLength), List.of(source)));
             folder.publish(tokenizer);
             return new RowsReport.RowSet(place.name(), place.weight(), folder.rows(), folder.rows(), 0);
         }

@@ -99,12 +99,12 @@ public final class RowLengths {
         RowPacker packer = new RowPacker(request.sequenceLength());
         List<Integer> rows = new ArrayList<>();
         for (int length : examples) {
-            int[] full = packer.add(new int[length]);
+            RowPacker.Row full = packer.add(new int[length], null);
             if (full != null) {
-                rows.add(full.length);
+                rows.add(full.tokens().length);
             }
         }
-        packer.rest().forEach(row -> rows.add(row.length));
+        packer.rest().forEach(row -> rows.add(row.tokens().length));
         return rows;
     }
 

@@ -1,11 +1,12 @@
 package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
+import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Takes the examples of a set and makes its rows. Not thread-safe. */
 interface RowSink extends AutoCloseable {
-    void add(Outcome.Used example) throws IOException;
+    void add(Outcome.Used example, SourceFile.Source source) throws IOException;
 
     /** Examples so far. */
     long examples();

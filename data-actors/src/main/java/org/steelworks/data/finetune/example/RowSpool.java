@@ -8,12 +8,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.steelworks.data.shard.SourceFile;
 
 /** Keeps what becomes of examples in a file until all of them are known to be sound. Not thread-safe. */
 final class RowSpool implements AutoCloseable {
     /** Hears what was kept, in its order. */
     interface Kept {
-        void example(int[][] rows, String fields) throws IOException;
+        void example(int[][] rows, String fields, SourceFile.Source source) throws IOException;
     }
 
     private final Path file;
@@ -25,7 +26,7 @@ final class RowSpool implements AutoCloseable {
         this.out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file), 1 << 16));
     }
 
-    void add(Outcome.Used example) throws IOException {
+    void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         out.writeInt(example.rows().size());
         for (int[] row : example.rows()) {
             out.writeInt(row.length);
@@ -37,6 +38,8 @@ final class RowSpool implements AutoCloseable {
                 example.fields() == null ? new byte[0] : example.fields().getBytes(StandardCharsets.UTF_8);
         out.writeInt(fields.length);
         out.write(fields);
+        out.writeUTF(source.file());
+        out.writeLong(source.record());
         examples++;
     }
 
@@ -56,7 +59,10 @@ final class RowSpool implements AutoCloseable {
                     }
                 }
                 byte[] fields = in.readNBytes(in.readInt());
-                kept.example(rows, new String(fields, StandardCharsets.UTF_8));
+                kept.example(
+                        rows,
+                        new String(fields, StandardCharsets.UTF_8),
+                        new SourceFile.Source(in.readUTF(), in.readLong()));
             }
         }
     }
