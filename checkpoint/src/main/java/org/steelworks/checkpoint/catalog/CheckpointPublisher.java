@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.CheckpointFacts;
@@ -32,6 +33,7 @@ public final class CheckpointPublisher {
     private final Store store;
     private final CheckpointCatalog catalog;
     private final int keep;
+    private final LongPredicate permanent;
     private volatile Chapter chapter = Chapter.first(null);
 
     /**
@@ -41,6 +43,12 @@ public final class CheckpointPublisher {
      * @param keep newest checkpoints to keep
      */
     public CheckpointPublisher(Store store, int keep) {
+        this(store, keep, step -> false);
+    }
+
+    /** @param permanent the steps whose checkpoints are never deleted */
+    public CheckpointPublisher(Store store, int keep, LongPredicate permanent) {
+        this.permanent = permanent;
         this.store = store;
         this.catalog = new CheckpointCatalog(store);
         this.keep = keep;
@@ -216,7 +224,7 @@ public final class CheckpointPublisher {
             boolean timed = store.exists(AtomicPublish.join(CheckpointFacts.folder(listing.step()), TIMED));
             known.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
-        RetentionRule.Decision decision = RetentionRule.decide(known, keep);
+        RetentionRule.Decision decision = RetentionRule.decide(known, keep, permanent);
         if (decision.delete().isEmpty()) {
             return List.of();
         }

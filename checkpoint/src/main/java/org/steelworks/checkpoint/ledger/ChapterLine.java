@@ -7,21 +7,27 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.ledger.Fork;
 
 /**
  * The line of the ledger with which a chapter begins: {@code {"chapter":2,"after_step":20,"supersedes":{"from":21,"to":26},
  * "differs":"threads was 1, now 2","fingerprint":{…}}}. Lines before it of the steps that it supersedes count no more;
- * {@code supersedes} is null where there are none. Like a step's line it has no time.
+ * {@code supersedes} is null where there are none. Like a step's line it has no time. The chapter with which a fork begins also
+ * has {@code "fork":{"parent":…,"step":20,"changes":{KEY:{"from":…,"to":…}}}}.
  */
 final class ChapterLine {
     private static final String CHAPTER = "chapter";
 
+    private static final String FORK = "fork";
     private static final int PIECE_BYTES = 1 << 18;
 
     private ChapterLine() {}
@@ -39,6 +45,36 @@ final class ChapterLine {
         ObjectNode items = line.putObject("fingerprint");
         chapter.fingerprint().items().forEach(items::put);
         return line;
+    }
+
+    /** The line of the chapter that begins a fork. */
+    static ObjectNode write(Chapter chapter, Fork fork) {
+        ObjectNode line = write(chapter, chapter.step());
+        ObjectNode changes = line.putObject(FORK)
+                .put("parent", fork.parent())
+                .put("step", fork.step())
+                .putObject("changes");
+        for (Fork.Change change : fork.changes()) {
+            changes.putObject(change.key()).put("from", change.from()).put("to", change.to());
+        }
+        return line;
+    }
+
+    /** The fork that begins with the line of a chapter, if any. */
+    static Optional<Fork> fork(ObjectNode line) {
+        if (!line.has(FORK)) {
+            return Optional.empty();
+        }
+        List<Fork.Change> changes = new ArrayList<>();
+        line.path(FORK)
+                .path("changes")
+                .fields()
+                .forEachRemaining(change -> changes.add(new Fork.Change(
+                        change.getKey(),
+                        change.getValue().path("from").asText(),
+                        change.getValue().path("to").asText())));
+        return Optional.of(new Fork(
+                line.path(FORK).path("parent").asText(), line.path("after_step").asLong(), changes));
     }
 
     static boolean is(ObjectNode line) {

@@ -5,9 +5,12 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.ledger.StepRecord;
 
 /**
@@ -29,6 +32,8 @@ final class RecordPlaces implements Closeable {
     private final String path;
     private final String name;
     private final List<Chapter> chapters = new ArrayList<>(List.of(Chapter.first(null)));
+    /** By the number of the chapter that they began. */
+    private final Map<Long, Fork> forks = new TreeMap<>();
     /** By their first steps. */
     private final List<Part> parts = new ArrayList<>();
 
@@ -48,6 +53,7 @@ final class RecordPlaces implements Closeable {
     void scanned(long number, long offset, ObjectNode line) {
         if (ChapterLine.is(line)) {
             begun(ChapterLine.read(line, name, number), number);
+            ChapterLine.fork(line).ifPresent(fork -> forks.put(chapter().number(), fork));
             return;
         }
         StepRecord record = RecordLine.read(line, name, number);
@@ -72,6 +78,7 @@ final class RecordPlaces implements Closeable {
     void begun(Chapter chapter) {
         chapters.removeIf(older -> older.number() > 1 && older.step() >= chapter.step());
         chapters.add(chapter);
+        forks.values().removeIf(fork -> fork.step() > chapter.step());
         lastStep = chapter.step();
         parts.removeIf(part -> part.firstStep() > lastStep);
         partEnded = true;
@@ -103,6 +110,16 @@ final class RecordPlaces implements Closeable {
     /** The first chapter, those of which steps still count, and the newest. */
     List<Chapter> chapters() {
         return List.copyOf(chapters);
+    }
+
+    /** The forks in the run's valid history, oldest first. */
+    List<Fork> forks() {
+        return List.copyOf(forks.values());
+    }
+
+    /** Whether a chapter began with a fork. */
+    boolean isFork(Chapter chapter) {
+        return forks.containsKey(chapter.number());
     }
 
     /** The record of a step from 1 to {@link #lastStep}. */

@@ -5,6 +5,8 @@ import java.io.IOException;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.ledger.ReplayRule;
 import org.steelworks.core.ledger.StepRecord;
 
@@ -88,6 +90,22 @@ public final class StepLedgerFile implements Closeable {
                     + chapter.step() + ": the ledger is in chapter " + chapter().number() + " at step " + lastStep());
         }
         lines.append(ChapterLine.write(chapter, lastStep()));
+        places.begun(chapter);
+        sync();
+    }
+
+    /**
+     * Begins the chapter of a fork after the newest step; durable once this returns.
+     *
+     * @param fingerprint of the workers that computed that step
+     */
+    public void fork(Fork fork, Fingerprint fingerprint) throws IOException {
+        if (fork.step() != lastStep()) {
+            throw new IllegalArgumentException(
+                    name + ": a fork cannot begin after step " + fork.step() + ": the ledger is at step " + lastStep());
+        }
+        Chapter chapter = new Chapter(chapter().number() + 1, fork.step(), fingerprint, fork.sentence());
+        lines.append(ChapterLine.write(chapter, fork));
         places.begun(chapter);
         sync();
     }

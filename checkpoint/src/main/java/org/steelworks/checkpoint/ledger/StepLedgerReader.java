@@ -10,6 +10,7 @@ import java.util.List;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.ledger.StepRecord;
 
 /**
@@ -105,6 +106,16 @@ public final class StepLedgerReader implements Closeable {
     /** The first chapter, which has no fingerprint here, those of which steps still count, and the newest, in order. */
     public List<Chapter> chapters() {
         return places.chapters();
+    }
+
+    /** The {@link #chapters} that a replay cannot enter from the chapter before: all but those that begin a fork. */
+    public List<Chapter> replayChapters() {
+        return chapters().stream().filter(chapter -> !places.isFork(chapter)).toList();
+    }
+
+    /** Where the run and its ancestors left their parents, oldest first. */
+    public List<Fork> forks() {
+        return places.forks();
     }
 
     @Override

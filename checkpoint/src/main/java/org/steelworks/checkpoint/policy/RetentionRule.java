@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.policy;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * Which published checkpoints go: all that are older than the newest K valid ones. So the last valid one never goes. Timed
@@ -37,6 +38,11 @@ public final class RetentionRule {
      * @param keep newest valid checkpoints to keep, at least 1
      */
     public static Decision decide(List<Published> published, int keep) {
+        return decide(published, keep, step -> false);
+    }
+
+    /** @param permanent the steps whose checkpoints are kept however old they are */
+    public static Decision decide(List<Published> published, int keep, LongPredicate permanent) {
         if (keep < 1) {
             throw new IllegalArgumentException("checkpoint.keep is " + keep + ", must be at least 1");
         }
@@ -48,7 +54,7 @@ public final class RetentionRule {
         long untimedLimit =
                 oldestKept(published.stream().filter(one -> !one.timed()).toList(), keep);
         List<Long> delete = published.stream()
-                .filter(one -> one.step() < (one.timed() ? limit : untimedLimit))
+                .filter(one -> one.step() < (one.timed() ? limit : untimedLimit) && !permanent.test(one.step()))
                 .map(Published::step)
                 .sorted()
                 .toList();

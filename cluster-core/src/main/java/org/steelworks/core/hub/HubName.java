@@ -30,9 +30,9 @@ public record HubName(String repository, String revision) {
                 : Optional.empty();
     }
 
-    /** The same, but empty where {@code folder} has a file or folder of that name: a local model wins. */
+    /** The same, but empty where {@code folder} has a file, folder or {@link StepName run} of that name: a local model wins. */
     public static Optional<HubName> unlessLocal(String text, Path folder) {
-        return parse(text).filter(name -> !Files.exists(folder.resolve(text)));
+        return parse(text).filter(name -> !Files.exists(StepName.folderOf(folder.resolve(text))));
     }
 
     /** The model and commit that a snapshot folder of a cache holds; empty for any other path. */

@@ -175,6 +175,7 @@ public enum ReasonCode {
     CHECKPOINT_UNCHECKED("step {0} is next to be checked"),
     CHECKPOINT_CHOSEN("step {0} is the newest valid checkpoint"),
     CHECKPOINT_FORCED("forced although {0}; not bit-exact"),
+    REPLAYING_PARENT("replaying the run that it starts from: {0} of {1} steps"),
     NO_CHECKPOINT("there is no checkpoint: the run starts from step 0"),
     NO_USABLE_CHECKPOINT("no checkpoint can be used: the run starts from step 0"),
     CHAPTER_CHECKPOINT_LOST("the run's chapter began with the checkpoint of step {0} and has none that can be used"),

@@ -30,6 +30,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
     private static final Set<String> PLACES = Set.of(
             "model.config",
             "model.init",
+            "fork.run",
             "grpo.reward.command",
             "prepare.in",
             "prepare.recipe",

@@ -68,6 +68,11 @@ final class RecipeKeys {
             "cluster.other_machines",
             "data.system",
             "checkpoint.every_minutes",
+            "checkpoint.keep_every",
+            "train.skip_samples",
+            "fork.run",
+            "fork.step",
+            "fork.weights",
             "eval.device",
             "eval.precision",
             "prepare.skip_operators");
@@ -100,6 +105,7 @@ final class RecipeKeys {
         prepare();
         eval();
         verify();
+        fork();
         key(
                 "checkpoint.dir",
                 PATH_OR_NULL,
@@ -120,6 +126,13 @@ final class RecipeKeys {
                 "Checkpoint interval in minutes; 0: off. These checkpoints never evict those of "
                         + "checkpoint.every_steps.");
         key("checkpoint.keep", COUNT, builtIn(3L), TRAINING, "Number of recent checkpoints to keep.");
+        key(
+                "checkpoint.keep_every",
+                STEPS_OR_ZERO,
+                builtIn(0L),
+                TRAINING,
+                "Checkpoints at multiples of this step are never deleted; 0: none. It must be a multiple of"
+                        + " checkpoint.every_steps, whose default it replaces.");
         key(
                 "cluster.workers.min",
                 COUNT,
@@ -164,7 +177,7 @@ final class RecipeKeys {
                 MODEL_OR_NULL,
                 builtIn(null),
                 PRETRAINING,
-                "Initial weights: a Hugging Face folder, hub name, PEFT adapter, checkpoint or run; null: random initialization from "
+                "Initial weights: a Hugging Face folder, hub name, PEFT adapter, checkpoint, run or RUN@STEP; null: random initialization from "
                         + "train.seed.");
         key(
                 "model.tokenizer",
@@ -177,7 +190,7 @@ final class RecipeKeys {
                 MODEL,
                 mustBeGiven(),
                 TUNING,
-                "Model to fine-tune: a Hugging Face folder, hub name, PEFT adapter, checkpoint or run.");
+                "Model to fine-tune: a Hugging Face folder, hub name, PEFT adapter, checkpoint, run or RUN@STEP.");
         key(
                 "model.tokenizer",
                 TOKENIZER,
@@ -368,6 +381,13 @@ final class RecipeKeys {
                 builtIn("cpu"),
                 TRAINING,
                 "Training device: the CPU, or one NVIDIA GPU per worker.");
+        key(
+                "train.skip_samples",
+                new ValueType.Numbers(STEPS_OR_ZERO),
+                builtIn(List.of()),
+                TRAINING,
+                "Samples that are not learnt, by their position in the run's order, from 0. All other samples stay"
+                        + " in their steps.");
     }
 
     private static void optimizer() {
@@ -576,6 +596,22 @@ final class RecipeKeys {
                 builtIn("fp32"),
                 SCORING,
                 "Precision of the matrix products.");
+    }
+
+    private static void fork() {
+        key(
+                "fork.run",
+                PATH_OR_NULL,
+                builtIn(null),
+                TRAINING,
+                "Folder of the run that this one continues. steel fork writes the keys of this section.");
+        key("fork.step", STEPS_OR_ZERO, builtIn(0L), TRAINING, "Last step that is taken from that run.");
+        key(
+                "fork.weights",
+                new ValueType.Numbers(NOT_NEGATIVE),
+                builtIn(List.of()),
+                TRAINING,
+                "Mixture weights of the sets of data.train after that step; empty: unchanged.");
     }
 
     private static void verify() {

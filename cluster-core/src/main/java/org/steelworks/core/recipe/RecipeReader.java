@@ -12,6 +12,7 @@ import java.util.function.Function;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.YamlValue.Place;
@@ -21,6 +22,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -244,6 +246,32 @@ public final class RecipeReader {
     }
 
     /**
+     * The text of each key of a run's resolved recipe, in the order of a recipe. Opens no file.
+     *
+     * @throws RecipeException when the text is refused
+     */
+    public static Map<String, String> texts(String resolvedYaml, String name, Path folder) {
+        RecipeValues values = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false);
+        return Setting.texts(values.settings(values.kind()));
+    }
+
+    /**
+     * What a run's resolved recipe says of its parent; null unless it is a fork. Opens no file.
+     *
+     * @throws RecipeException when the text is refused
+     */
+    public static ForkSpec fork(String resolvedYaml, String name, Path folder) {
+        return fork(values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false));
+    }
+
+    private static ForkSpec fork(RecipeValues values) {
+        String run = values.text("fork.run");
+        return run == null
+                ? null
+                : new ForkSpec(run, values.whole("fork.step"), values.list("fork.weights", Double.class));
+    }
+
+    /**
      * The tokenizer that a run's resolved recipe names, without looking for it or for any other file.
      *
      * @return a path, or null where the recipe names none
@@ -411,6 +439,7 @@ public final class RecipeReader {
         if (kind.tunes()) {
             TuningKeys.check(values);
         }
+        checkHistory(values);
         ClusterSpec cluster = cluster(
                 values,
                 values.whole("cluster.replicas"),
@@ -439,12 +468,45 @@ public final class RecipeReader {
                     null,
                     null,
                     checkpoint(values),
-                    cluster);
+                    cluster,
+                    fork(values));
         }
         ModelSource model = model(values, "model.config", null);
         checkMixture(values);
         values.refuseIfWrong();
-        return new RunSpec(kind, model, data(values), train(values), checkpoint(values), cluster);
+        return new RunSpec(
+                kind,
+                model,
+                data(values),
+                train(values),
+                null,
+                null,
+                null,
+                null,
+                null,
+                checkpoint(values),
+                cluster,
+                fork(values));
+    }
+
+    private static void checkHistory(RecipeValues values) {
+        long keepEvery = values.whole("checkpoint.keep_every");
+        if (keepEvery % values.whole("checkpoint.every_steps") != 0) {
+            values.replaceBuiltIn("checkpoint.every_steps", keepEvery);
+        }
+        long every = values.whole("checkpoint.every_steps");
+        if (keepEvery % every != 0) {
+            values.contradiction(
+                    "checkpoint.keep_every",
+                    "the value " + keepEvery + " is not a multiple of checkpoint.every_steps " + every
+                            + ", so those steps are not saved",
+                    "Choose " + (keepEvery / every + 1) * every + ", or change checkpoint.every_steps");
+        }
+        boolean forks = values.whole("fork.step") > 0
+                || !values.list("fork.weights", Double.class).isEmpty();
+        if (forks && values.text("fork.run") == null) {
+            values.contradiction("fork.run", "the fork names no run", "Give the parent's folder, or use steel fork");
+        }
     }
 
     /**
@@ -456,7 +518,7 @@ public final class RecipeReader {
             checkLength(values, before);
             return new ModelSource(null, LoraKeys.apply(values, before, true), null, values.text("model.tokenizer"));
         }
-        Path config = Path.of(values.text(key));
+        Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
         ModelSpec spec = null;
         if (!Files.exists(config) || (key.equals("model.config") && !Files.isRegularFile(config))) {
             values.missing(
@@ -548,7 +610,8 @@ public final class RecipeReader {
                 values.whole("train.validate_every"),
                 values.count("train.validate_batches"),
                 values.count("train.recompute_layers"),
-                values.choice("train.device", TrainSpec.Device.class));
+                values.choice("train.device", TrainSpec.Device.class),
+                values.list("train.skip_samples", Long.class));
     }
 
     private static TrainSpec.Optimizer optimizer(RecipeValues values) {
@@ -588,7 +651,8 @@ public final class RecipeReader {
                 values.text("checkpoint.dir"),
                 values.whole("checkpoint.every_steps"),
                 values.decimal("checkpoint.every_minutes"),
-                values.count("checkpoint.keep"));
+                values.count("checkpoint.keep"),
+                values.whole("checkpoint.keep_every"));
     }
 
     private static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines others) {

@@ -22,6 +22,8 @@ public sealed interface RecipeUse {
         OPERATORS,
         /** Computes the steps of a run again, with everything that the run's recipe names. */
         VERIFIED_RUN,
+        /** The same as {@link #VERIFIED_RUN}, but adds no file to that run. */
+        FORKED_RUN,
         /** Reads checkpoints, and links them into a folder beside theirs while it runs. */
         HELD_CHECKPOINTS,
         /** Writes into a folder. */

@@ -20,6 +20,7 @@ public final class RecipeUses {
             "prepare.out", Purpose.OUTPUT,
             "prepare.recipe", Purpose.OPERATORS,
             "eval.data", Purpose.DATA,
+            "fork.run", Purpose.FORKED_RUN,
             "verify.run", Purpose.VERIFIED_RUN,
             "verify.checkpoints", Purpose.HELD_CHECKPOINTS);
 

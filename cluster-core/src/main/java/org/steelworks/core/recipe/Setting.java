@@ -1,5 +1,8 @@
 package org.steelworks.core.recipe;
 
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubUse;
 
@@ -16,5 +19,12 @@ public record Setting(String key, String text, Origin origin, HubUse hub, HubExc
     /** One that has nothing to do with a hub. */
     public Setting(String key, String text, Origin origin) {
         this(key, text, origin, null, null);
+    }
+
+    /** The text of each setting by its key, in the same order. */
+    public static Map<String, String> texts(List<Setting> settings) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        settings.forEach(setting -> texts.put(setting.key(), setting.text()));
+        return texts;
     }
 }

@@ -404,6 +404,28 @@ sealed interface ValueType {
         }
     }
 
+    /** A list of numbers, maybe empty. */
+    record Numbers(ValueType element) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            List<Object> numbers = new ArrayList<>();
+            for (YamlValue number : items(value)) {
+                numbers.add(element.read(number, folder));
+            }
+            return numbers;
+        }
+
+        @Override
+        public String allowed() {
+            return "a list, each element " + element.allowed();
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return typed("array").set("items", element.schema());
+        }
+    }
+
     /** One name, or a list of at least one. */
     record Names() implements ValueType {
         private static final Texts LIST = new Texts();

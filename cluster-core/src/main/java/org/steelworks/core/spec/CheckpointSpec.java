@@ -7,8 +7,9 @@ package org.steelworks.core.spec;
  * @param everySteps steps between checkpoints; the last step is always saved
  * @param everyMinutes time after which a checkpoint is saved between those; 0 for never
  * @param keep newest checkpoints kept
+ * @param keepEvery checkpoints at multiples of this step are never deleted; 0 for none
  */
-public record CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep) {
+public record CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep, long keepEvery) {
     public CheckpointSpec {
         if (everySteps < 1 || keep < 1) {
             throw new IllegalArgumentException(

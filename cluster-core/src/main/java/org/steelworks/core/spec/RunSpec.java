@@ -15,6 +15,7 @@ package org.steelworks.core.spec;
  * @param verification which steps it computes again; null for other kinds
  * @param checkpoint when and where it saves; null for kinds that train nothing
  * @param cluster how many workers it wants
+ * @param fork the run and step that it continues; null unless it is a fork
  */
 public record RunSpec(
         RunKind kind,
@@ -27,7 +28,8 @@ public record RunSpec(
         EvaluationSpec evaluation,
         VerificationSpec verification,
         CheckpointSpec checkpoint,
-        ClusterSpec cluster) {
+        ClusterSpec cluster,
+        ForkSpec fork) {
 
     /** A run that trains. */
     public RunSpec(
@@ -37,22 +39,22 @@ public record RunSpec(
             TrainSpec train,
             CheckpointSpec checkpoint,
             ClusterSpec cluster) {
-        this(kind, model, data, train, null, null, null, null, null, checkpoint, cluster);
+        this(kind, model, data, train, null, null, null, null, null, checkpoint, cluster, null);
     }
 
     /** A run that cleans. */
     public RunSpec(PrepareSpec prepare, ClusterSpec cluster) {
-        this(RunKind.PREPARE, null, null, null, null, null, prepare, null, null, null, cluster);
+        this(RunKind.PREPARE, null, null, null, null, null, prepare, null, null, null, cluster, null);
     }
 
     /** A run that scores a model. */
     public RunSpec(EvaluationSpec evaluation, ClusterSpec cluster) {
-        this(RunKind.EVAL, null, null, null, null, null, null, evaluation, null, null, cluster);
+        this(RunKind.EVAL, null, null, null, null, null, null, evaluation, null, null, cluster, null);
     }
 
     /** A run that computes steps of another one again. */
     public RunSpec(VerificationSpec verification, ClusterSpec cluster) {
-        this(RunKind.VERIFY, null, null, null, null, null, null, null, verification, null, cluster);
+        this(RunKind.VERIFY, null, null, null, null, null, null, null, verification, null, cluster, null);
     }
 
     /** A fine-tuning run of so many steps. */
@@ -93,6 +95,6 @@ public record RunSpec(
     }
 
     private RunSpec with(ModelSource start, DataSpec rows, TrainSpec training, ExamplesSpec read, ObjectiveSpec goal) {
-        return new RunSpec(kind, start, rows, training, read, goal, null, null, null, checkpoint, cluster);
+        return new RunSpec(kind, start, rows, training, read, goal, null, null, null, checkpoint, cluster, fork);
     }
 }

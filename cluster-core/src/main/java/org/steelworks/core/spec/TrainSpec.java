@@ -1,6 +1,8 @@
 package org.steelworks.core.spec;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * How a model is trained.
@@ -20,6 +22,7 @@ import java.util.List;
  * @param validateBatches micro-batches of one validation
  * @param recomputeLayers layers whose activations are computed again in the backward pass
  * @param device what computes forward and backward
+ * @param skipSamples numbers of the samples that keep their place in the order but are not learnt; sorted
  */
 public record TrainSpec(
         long steps,
@@ -36,7 +39,8 @@ public record TrainSpec(
         long validateEvery,
         int validateBatches,
         int recomputeLayers,
-        Device device) {
+        Device device,
+        List<Long> skipSamples) {
 
     /** AdamW with decoupled weight decay; {@code noDecay} holds globs of parameter names. */
     public record Optimizer(
@@ -110,6 +114,7 @@ public record TrainSpec(
     }
 
     public TrainSpec {
+        skipSamples = skipSamples.stream().distinct().sorted().collect(Collectors.toUnmodifiableList());
         if (globalBatch % (microBatch * accumulate) != 0) {
             throw new IllegalArgumentException("train.global_batch " + globalBatch
                     + " must be a multiple of train.micro_batch x train.accumulate = " + microBatch * accumulate);
@@ -150,7 +155,13 @@ public record TrainSpec(
                 validateEvery,
                 validateBatches,
                 recomputed,
-                device);
+                device,
+                skipSamples);
+    }
+
+    /** Whether the run leaves out a sample. */
+    public boolean skips(long sample) {
+        return Collections.binarySearch(skipSamples, sample) >= 0;
     }
 
     /** Sequences of one leaf. */

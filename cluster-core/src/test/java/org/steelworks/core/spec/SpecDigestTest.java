@@ -38,8 +38,9 @@ class SpecDigestTest {
                         0,
                         100,
                         0,
-                        TrainSpec.Device.CPU),
-                new CheckpointSpec(folder + "/ck", 5, keep, keep),
+                        TrainSpec.Device.CPU,
+                        List.of()),
+                new CheckpointSpec(folder + "/ck", 5, keep, keep, 0),
                 cluster);
     }
 
@@ -83,7 +84,8 @@ class SpecDigestTest {
                 t.validateEvery(),
                 t.validateBatches(),
                 t.recomputeLayers(),
-                device);
+                device,
+                List.of());
     }
 
     @Test

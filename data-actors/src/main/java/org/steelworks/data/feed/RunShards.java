@@ -233,13 +233,8 @@ public final class RunShards implements AutoCloseable {
      * @throws InvalidShard when a shard of it is not open here
      */
     public BlockSource source(DataLedger ledger) throws InvalidShard {
-        SampleOrder order =
-                switch (request.order()) {
-                    case PERMUTED -> SampleOrder.permuted(request.seed(), ledger);
-                    case SEQUENTIAL -> SampleOrder.sequential(ledger);
-                    case ORIGINAL -> SampleOrder.original(request.seed(), ledger);
-                };
-        return new BlockSource(files, ledger, order, request.vocabSize());
+        return new BlockSource(
+                files, ledger, SampleOrder.of(request.order(), request.seed(), ledger), request.vocabSize());
     }
 
     /**

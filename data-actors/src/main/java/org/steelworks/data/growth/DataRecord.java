@@ -85,6 +85,49 @@ public record DataRecord(List<List<ListedShard>> first, List<DataChange> changes
     }
 
     /**
+     * The record of a fork. It keeps the later changes too, so that a fork without changes repeats its parent.
+     *
+     * @param step the last step that both share
+     * @param weights of all sets after that step, in place of the parent's later ones; empty to keep those
+     */
+    public DataRecord forked(long step, List<Double> weights) {
+        List<DataChange> kept = new ArrayList<>();
+        for (DataChange change : changes) {
+            DataPlace place = change.place();
+            boolean replaced =
+                    !weights.isEmpty() && change instanceof MixtureChange && (place == null || place.step() >= step);
+            if (!replaced) {
+                // the fork counts its generations anew
+                kept.add(place == null ? change : change.at(new DataPlace(place.step(), 0)));
+            }
+        }
+        if (!weights.isEmpty()) {
+            long before = kept.stream()
+                    .filter(change -> change.place() != null && change.place().step() <= step)
+                    .count();
+            kept.add((int) before, new MixtureChange(weights, new DataPlace(step, 0)));
+        }
+        return new DataRecord(first, kept);
+    }
+
+    /**
+     * The weights that a step was drawn with.
+     *
+     * @param begun weights of the recipe
+     */
+    public List<Double> weightsOf(long step, List<Double> begun) {
+        List<Double> weights = begun;
+        for (DataChange change : changes) {
+            if (change instanceof MixtureChange mixture
+                    && mixture.place() != null
+                    && mixture.place().step() < step) {
+                weights = mixture.weights();
+            }
+        }
+        return weights;
+    }
+
+    /**
      * Other weights for this run.
      *
      * @param named by number of a set; one that is not among them keeps its newest weight

@@ -7,6 +7,7 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureSchedule;
 import org.steelworks.core.ledger.SetLedger;
+import org.steelworks.core.spec.DataSpec;
 
 /**
  * Which block is the i-th sample of a run: a function of (order, seed, data ledger, i) alone, whatever the number of
@@ -64,5 +65,14 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
             DataLedger ledger, Function<SetLedger, SampleOrder> orderOf, LongFunction<Mixture.Draw> draws) {
         List<SampleOrder> orders = ledger.sets().stream().map(orderOf).toList();
         return orders.size() == 1 ? orders.get(0) : new MixtureOrder(ledger, orders, draws);
+    }
+
+    /** The order that {@code data.order} names. */
+    static SampleOrder of(DataSpec.Order order, long seed, DataLedger ledger) {
+        return switch (order) {
+            case PERMUTED -> permuted(seed, ledger);
+            case SEQUENTIAL -> sequential(ledger);
+            case ORIGINAL -> original(seed, ledger);
+        };
     }
 }

@@ -138,6 +138,15 @@ public final class DeviceVectors implements AutoCloseable {
         }
     }
 
+    /** Sets a section of fp32 vectors to zero. */
+    public void clear(int section) {
+        for (FlatVector vector : vectors(section)) {
+            try (DeviceTensor zero = library.memory().zeros(1)) {
+                library.kernel("copy_into").run(vectors[vector.ordinal()], zero);
+            }
+        }
+    }
+
     private List<FlatVector> vectors(int section) {
         return table.vectors().stream()
                 .filter(vector -> vector.section() == section)

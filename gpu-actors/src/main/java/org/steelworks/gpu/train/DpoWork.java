@@ -25,7 +25,7 @@ import org.steelworks.gpu.objective.TokenObjective;
 record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> start) implements LeafWork {
     @Override
     public MicroBatchLoss run(
-            long firstSample,
+            long[] numbers,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
@@ -70,24 +70,24 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
 
     /** The samples of each pass. */
     private List<int[]> passes(int[] samples) {
-        int count = matchesStoredReference() ? setup.train().microBatch() : 1;
+        int count = matchesStoredReference() ? pairs(samples) : 1;
         int length = samples.length / count;
         return IntStream.range(0, count)
                 .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
                 .toList();
     }
 
-    private int pairsPerPass() {
-        return matchesStoredReference() ? 1 : setup.train().microBatch();
+    private int pairs(int[] samples) {
+        return samples.length / setup.sampleLength();
     }
 
     private MicroBatch rows(int[] samples) {
-        return MicroBatch.ofRows(PairSample.rows(samples, pairsPerPass()), 2 * pairsPerPass())
+        return MicroBatch.ofRows(PairSample.rows(samples, pairs(samples)), 2 * pairs(samples))
                 .inGroups(2);
     }
 
     private DpoLoss objective(int[] samples, MicroBatch rows, BooleanSupplier cancelled) {
-        double[] reference = PairSample.reference(samples, pairsPerPass());
+        double[] reference = PairSample.reference(samples, pairs(samples));
         if (start != null) {
             TokenObjective.Seen seen = decoder.seen(rows, start.get(), cancelled);
             Arrays.setAll(reference, seen::sum);

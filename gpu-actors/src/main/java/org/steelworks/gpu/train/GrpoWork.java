@@ -47,7 +47,7 @@ record GrpoWork(
 
     @Override
     public MicroBatchLoss run(
-            long firstSample,
+            long[] numbers,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
@@ -59,12 +59,12 @@ record GrpoWork(
             weights.load(section);
         }
         List<int[]> prompts = split(samples);
-        List<List<Answer>> answers = generate(prompts, i -> draws(firstSample + i), weights, cancelled);
+        List<List<Answer>> answers = generate(prompts, i -> draws(numbers[i]), weights, cancelled);
         MicroBatchLoss all = null;
         for (int i = 0; i < prompts.size(); i++) {
             boolean last = i == prompts.size() - 1;
             MicroBatchLoss one = prompt(
-                    firstSample + i,
+                    numbers[i],
                     prompts.get(i),
                     answers.get(i),
                     weights,
@@ -105,8 +105,8 @@ record GrpoWork(
     }
 
     private List<int[]> split(int[] samples) {
-        int length = samples.length / setup.train().microBatch();
-        return IntStream.range(0, setup.train().microBatch())
+        int length = setup.sampleLength();
+        return IntStream.range(0, samples.length / length)
                 .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
                 .toList();
     }

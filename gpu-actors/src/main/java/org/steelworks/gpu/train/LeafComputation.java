@@ -1,5 +1,7 @@
 package org.steelworks.gpu.train;
 
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,8 +12,12 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.LeafSums;
@@ -83,6 +89,77 @@ public final class LeafComputation implements AutoCloseable {
         }
         pool.endStep();
         return new LeafSums(pass.losses, pass.targets, pass.all);
+    }
+
+    /**
+     * Computes one sample by itself. The own roots of the step before, and its reduced gradient, are overwritten.
+     *
+     * @param number of the sample in the run
+     */
+    SampleScore score(long number, int[] sample, float[] tokenLosses) {
+        roots.dropOwn();
+        pool.beginStep();
+        DeviceVectors gradient = pool.take();
+        FlatVectors host = pool.host(gradient);
+        MicroBatchLoss found = work.run(
+                new long[] {number},
+                sample,
+                weights,
+                new GradientTarget(gradient, false, 1),
+                section -> gradient.store(section, host),
+                () -> false);
+        double squares = 0;
+        for (FlatVector vector : host.table().vectors()) {
+            FloatBuffer values = host.bytes(vector.ordinal())
+                    .slice()
+                    .order(ByteOrder.LITTLE_ENDIAN)
+                    .asFloatBuffer();
+            for (int i = 0; i < vector.length(); i++) {
+                double value = values.get(i);
+                squares += value * value;
+            }
+        }
+        long targets = Math.max(1, found.targets());
+        double mean = loss.normalize() == TrainSpec.Loss.Normalize.TOKEN ? 1.0 / targets : 1;
+        return new SampleScore(found.sum() / targets, Math.sqrt(squares) * mean, tokenLosses);
+    }
+
+    /**
+     * One micro-batch without the samples that the run skips. That equals a micro-batch in which they have no targets.
+     *
+     * @param first number of its first sample
+     */
+    private MicroBatchLoss microBatch(
+            long first, int[] samples, GradientTarget target, SectionListener listener, BooleanSupplier cancelled) {
+        long[] numbers = LongStream.range(first, first + train.microBatch())
+                .filter(number -> !train.skips(number))
+                .toArray();
+        if (numbers.length == train.microBatch()) {
+            return work.run(numbers, samples, weights, target, listener, cancelled);
+        }
+        if (numbers.length == 0) {
+            return addNothing(target, listener);
+        }
+        int length = setup.sampleLength();
+        int[] kept = new int[numbers.length * length];
+        for (int i = 0; i < numbers.length; i++) {
+            System.arraycopy(samples, (int) (numbers[i] - first) * length, kept, i * length, length);
+        }
+        MicroBatchLoss found = work.run(numbers, kept, weights, target, listener, cancelled);
+        return found.targets() == 0 ? new MicroBatchLoss(0, 0, 0, found.figures()) : found;
+    }
+
+    /** The listener hears what a pass would tell it, in the same order. */
+    private MicroBatchLoss addNothing(GradientTarget target, SectionListener listener) {
+        int sections = ParameterTable.of(setup.model()).sections();
+        IntStream.range(0, sections).forEach(listener::beforeForward);
+        for (int section = sections - 1; section >= 0; section--) {
+            if (!target.adding()) {
+                target.sums().clear(section);
+            }
+            listener.onGradient(section);
+        }
+        return new MicroBatchLoss(0, 0, 0);
     }
 
     /** One micro-batch: the leaf's gradient is complete with that of its last one. */
@@ -167,7 +244,7 @@ public final class LeafComputation implements AutoCloseable {
         }
 
         private static double[] added(double[] sums, double[] more) {
-            for (int i = 0; i < sums.length; i++) {
+            for (int i = 0; i < more.length; i++) {
                 sums[i] += more[i];
             }
             return sums;
@@ -182,12 +259,11 @@ public final class LeafComputation implements AutoCloseable {
             double[] figures = {};
             for (int i = 0; i < train.accumulate(); i++) {
                 int[] part = Arrays.copyOfRange(blocks, i * micro, (i + 1) * micro);
-                MicroBatchLoss result = work.run(
+                MicroBatchLoss result = microBatch(
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()
                                 + (long) i * train.microBatch(),
                         part,
-                        weights,
                         new GradientTarget(gradient, i > 0, share),
                         new Follower(listener, i == train.accumulate() - 1 ? complete : section -> {}),
                         cancelled);

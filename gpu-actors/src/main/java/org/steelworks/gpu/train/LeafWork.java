@@ -11,12 +11,12 @@ interface LeafWork {
     /**
      * Computes.
      *
-     * @param firstSample number of the first sample in the run
-     * @param samples of the micro-batch, one after another
+     * @param numbers of the samples in the run; fewer than a micro-batch where some are skipped, but at least one
+     * @param samples one after another
      * @param target where the gradient goes
      */
     MicroBatchLoss run(
-            long firstSample,
+            long[] numbers,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,

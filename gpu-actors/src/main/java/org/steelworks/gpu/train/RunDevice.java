@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.example.PairSample;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
@@ -37,6 +38,7 @@ import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.DecayPlan;
 import org.steelworks.gpu.optim.WeightNarrowing;
@@ -71,6 +73,7 @@ public final class RunDevice implements AutoCloseable {
     private final StateSource source;
     private final Fingerprint fingerprint;
     private final int validationSequences;
+    private final int ignoreIndex;
     /** Whether samples are rows of marked tokens. */
     private final boolean rows;
     /** The weights that the run began with, where each step compares with them or adapts them; else null. */
@@ -156,6 +159,7 @@ public final class RunDevice implements AutoCloseable {
                 train.optimizer().noDecay());
         this.source = source;
         this.validationSequences = train.microBatch();
+        this.ignoreIndex = train.ignoreIndex();
         this.rows = setup.objective() != null;
         this.validationLoss = CausalLmLoss.validation(train, rows ? MicroBatch.NOT_LEARNT : MicroBatch.NONE);
     }
@@ -267,6 +271,37 @@ public final class RunDevice implements AutoCloseable {
                 : MicroBatch.ofBlocks(blocks, validationSequences, blocks.length / validationSequences - 1);
         weights.load();
         return decoder.loss(batch, weights, validationLoss, cancelled).value();
+    }
+
+    /**
+     * Computes one sample by itself and changes no weight. The gradient of the last step is lost.
+     *
+     * @param number of the sample in the run
+     */
+    public SampleScore score(long number, int[] sample) {
+        reduced.drop();
+        loadReference();
+        weights.load();
+        return leaves.score(number, sample, tokenLosses(sample));
+    }
+
+    private float[] tokenLosses(int[] sample) {
+        float[] losses = new float[sample.length];
+        if (answers != null) {
+            return losses;
+        }
+        int count = pairs == null ? 1 : 2;
+        int[] tokens = pairs == null ? sample : PairSample.rows(sample, 1);
+        int width = tokens.length / count;
+        MicroBatch batch = rows ? MicroBatch.ofRows(tokens, count) : MicroBatch.ofBlocks(tokens, 1, width - 1);
+        TokenObjective.Seen seen = decoder.seen(batch, weights, () -> false);
+        for (int i = 0; i < count * seen.length(); i++) {
+            int target = i / seen.length() * width + i % seen.length() + 1;
+            if (seen.learnt()[i] && tokens[target] != ignoreIndex) {
+                losses[target] = -seen.logProbs()[i];
+            }
+        }
+        return losses;
     }
 
     /** A member that joins has its weights from others, and never asks for those of the beginning. */

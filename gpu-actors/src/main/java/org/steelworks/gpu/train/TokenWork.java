@@ -14,13 +14,13 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implements LeafWork {
     @Override
     public MicroBatchLoss run(
-            long firstSample,
+            long[] numbers,
             int[] samples,
             DeviceVectors weights,
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        int batch = setup.train().microBatch();
+        int batch = numbers.length;
         boolean examples = setup.objective() != null;
         MicroBatch rows = examples
                 ? MicroBatch.ofRows(samples, batch)

@@ -27,7 +27,8 @@ class FingerprintItemsTest {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
     }
 
     @Test

@@ -41,7 +41,8 @@ class MemoryPlanTest {
                 0,
                 0,
                 recompute,
-                device);
+                device,
+                List.of());
     }
 
     @Test

@@ -38,7 +38,8 @@ class PacePlanTest {
                 validateEvery,
                 5,
                 0,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
     }
 
     private double measured(int layers, int vocab, int leaves) {

@@ -198,7 +198,8 @@ class ApartDeviceTest {
                 0,
                 0,
                 1,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
         return new RunSetup(new RunId("apart"), model, train, LENGTH, "", "", 1000, 0);
     }
 }

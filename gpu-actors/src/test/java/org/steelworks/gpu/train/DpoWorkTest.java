@@ -99,7 +99,7 @@ class DpoWorkTest {
                         .as("of the start itself")
                         .isCloseTo(Math.log(2), within(1e-12));
                 double learnt = asking.run(
-                                        0,
+                                        new long[] {0, 1},
                                         samples(false),
                                         policy,
                                         new GradientTarget(sums, false, 1),
@@ -132,7 +132,13 @@ class DpoWorkTest {
                         .toArray();
 
                 MicroBatchLoss loss = new DpoWork(decoder, setup(), null)
-                        .run(0, samples, start, new GradientTarget(sums, false, 1), SectionListener.NONE, () -> false);
+                        .run(
+                                new long[] {0, 1},
+                                samples,
+                                start,
+                                new GradientTarget(sums, false, 1),
+                                SectionListener.NONE,
+                                () -> false);
 
                 assertThat(loss.sum()).isEqualTo(PAIRS * Math.log(2));
                 assertThat(loss.figures()[DpoLoss.Figure.REWARD_CHOSEN.ordinal()])

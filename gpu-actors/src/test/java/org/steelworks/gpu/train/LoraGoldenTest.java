@@ -335,7 +335,8 @@ class LoraGoldenTest {
                     0,
                     0,
                     0,
-                    TrainSpec.Device.CPU);
+                    TrainSpec.Device.CPU,
+                    List.of());
         }
     }
 }

@@ -62,7 +62,8 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
         return new RunSetup(
                 new RunId("reference"),
                 GoldenFiles.spec(variant),

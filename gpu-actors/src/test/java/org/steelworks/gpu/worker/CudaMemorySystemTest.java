@@ -139,7 +139,8 @@ class CudaMemorySystemTest {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CUDA);
+                TrainSpec.Device.CUDA,
+                List.of());
         return new RunSetup(new RunId("cuda"), model, train, 8, "", "", Long.MAX_VALUE, 0);
     }
 }

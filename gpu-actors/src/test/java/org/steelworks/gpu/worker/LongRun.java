@@ -114,7 +114,8 @@ final class LongRun {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
         return new RunSetup(new RunId("long"), model, train, 16, "", "", Long.MAX_VALUE, 0);
     }
 }

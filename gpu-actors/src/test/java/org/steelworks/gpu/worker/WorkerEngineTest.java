@@ -152,7 +152,8 @@ class WorkerEngineTest {
                 0,
                 0,
                 0,
-                text.device());
+                text.device(),
+                List.of());
         int length = plain.sequenceLength();
         ObjectiveSpec objective =
                 switch (kind) {
@@ -280,7 +281,8 @@ class WorkerEngineTest {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CPU);
+                TrainSpec.Device.CPU,
+                List.of());
         return new RunSetup(new RunId("engine-test"), model, train, 12, "", "", 1000, 0);
     }
 }

@@ -9,6 +9,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubProgress;
 import org.steelworks.ops.jobs.hub.HubSettings;
@@ -25,7 +26,7 @@ import picocli.CommandLine.ParseResult;
  */
 public final class HubArguments {
     public static final String MODEL =
-            "Model folder, checkpoint, run folder or Hugging Face Hub name (owner/name[@revision]).";
+            "Model folder, checkpoint, run folder, RUN@STEP or Hugging Face Hub name (owner/name[@revision]).";
     public static final String TOKENIZER = "Tokenizer folder or Hugging Face Hub name.";
 
     /** Marks an argument that names a whole model. */
@@ -77,9 +78,11 @@ public final class HubArguments {
     public static Path local(CommandSpec command, Path given, HubPart part) {
         Optional<HubName> name = HubName.unlessLocal(given.toString(), Path.of(""));
         if (part != HubPart.MODEL) {
-            return name.isEmpty() ? given : fetch(command, name.get(), part);
+            return name.isEmpty() ? StepName.folderOf(given) : fetch(command, name.get(), part);
         }
-        Path folder = name.isEmpty() ? given : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
+        Path folder = name.isEmpty()
+                ? StepArguments.local(command, given)
+                : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
         if (PeftConfig.isIn(folder)) {
             try {
                 PeftConfig.read(folder).baseOnHub().ifPresent(base -> fetch(command, base, part));

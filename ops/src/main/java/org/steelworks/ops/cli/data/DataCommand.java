@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -30,12 +31,16 @@ import org.steelworks.ops.cli.client.UploadOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.jobs.data.StoppedRunData;
 import org.steelworks.ops.jobs.finetune.ExampleFolder;
 import org.steelworks.ops.jobs.finetune.TuningExamples;
+import org.steelworks.ops.jobs.history.Sample;
+import org.steelworks.ops.jobs.history.StepSamples;
+import org.steelworks.ops.jobs.verify.RecordedRun;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,8 +53,9 @@ import picocli.CommandLine.Spec;
 /** {@code steel data}: changes the data of a training run, or shows the examples of one. */
 @Command(
         name = "data",
-        description = "Preview the examples of a fine-tuning recipe, or add shards to a running or stopped run and"
-                + " change its data mixture.",
+        description =
+                "Show the examples of a fine-tuning recipe or the samples of a step, or add shards to a running or stopped run and"
+                        + " change its data mixture.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(show | add | mix | example)")
 public final class DataCommand implements Runnable {
@@ -74,7 +80,9 @@ public final class DataCommand implements Runnable {
                         + " truncated, skipped or invalid, and why.",
                 "With --json, each example is one line with its token IDs and labels. The label -100 masks a"
                         + " token from the loss. In a preference pair, rejected_ids and rejected_labels hold the"
-                        + " rejected answer."
+                        + " rejected answer.",
+                "With --step, name a run folder instead of a recipe. That prints the samples that the step trained on,"
+                        + " with their numbers, shards and source records."
             },
             mixinStandardHelpOptions = true)
     int show(
@@ -85,8 +93,19 @@ public final class DataCommand implements Runnable {
                             defaultValue = "3",
                             description = "Number of examples to print as text (default: ${DEFAULT-VALUE}).")
                     int count,
-            @Option(names = "--json", description = "Print all examples as JSON lines.") boolean json)
+            @Option(names = "--json", description = "Print all examples as JSON lines.") boolean json,
+            @Option(names = "--step", paramLabel = "N", description = "Print the samples of this step of a run.")
+                    Long step)
             throws IOException {
+        if (step != null) {
+            showStep(recipe.file(), step, json);
+            return 0;
+        }
+        if (Files.isDirectory(recipe.file())) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    recipe.file() + " is a folder: add --step N for a run, or name a recipe file");
+        }
         Recipe read = recipe.read();
         RunSpec run = read.spec();
         if (!run.kind().tunes()) {
@@ -124,6 +143,21 @@ public final class DataCommand implements Runnable {
                             + "; see docs/reference/example-formats.md");
         }
         return 0;
+    }
+
+    private void showStep(Path dir, long step, boolean json) throws IOException {
+        PrintWriter out = spec.commandLine().getOut();
+        try (RecordedRun run = RecordedRun.open(dir);
+                StepSamples samples = new StepSamples(run)) {
+            for (long number : samples.numbers(step)) {
+                Sample sample = samples.sample(number);
+                if (json) {
+                    out.println(sample.json());
+                } else {
+                    SampleText.print(out, sample, "", sample.text());
+                }
+            }
+        }
     }
 
     @Command(

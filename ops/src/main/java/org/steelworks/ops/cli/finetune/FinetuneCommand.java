@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -205,7 +206,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
         HubArguments.local(spec, model, HubPart.CONFIG);
         if (Path.of(request.model()).isAbsolute()) {
-            ModelFolder.open(model).close();
+            ModelFolder.open(StepName.folderOf(model)).close();
         }
         folder.begin(request);
         try {

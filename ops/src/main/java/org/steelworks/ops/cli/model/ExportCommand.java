@@ -43,8 +43,9 @@ public final class ExportCommand implements Callable<Integer> {
             index = "0",
             paramLabel = "CHECKPOINT",
             converter = HubArguments.Model.class,
-            description = "Checkpoint, Hugging Face Hub name or run folder. For a run, the newest valid checkpoint is"
-                    + " used.")
+            description =
+                    "Checkpoint, Hugging Face Hub name, run folder or RUN@STEP. For a run, the newest valid checkpoint is"
+                            + " used.")
     private Path checkpoint;
 
     @Option(

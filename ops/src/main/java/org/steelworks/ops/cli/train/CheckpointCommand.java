@@ -18,6 +18,7 @@ import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.StepArguments;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -160,7 +161,8 @@ public final class CheckpointCommand implements Runnable {
     }
 
     /** A checkpoint of which every checksum was verified. */
-    private CheckpointFolder find(Path dir, Long step) throws IOException {
+    private CheckpointFolder find(Path given, Long step) throws IOException {
+        Path dir = StepArguments.local(spec, given);
         mustExist(dir);
         Path folder = dir.toAbsolutePath().normalize();
         if (step != null && !Files.exists(folder.resolve(Manifest.FILE))) {

@@ -9,12 +9,14 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.finetune.TuningRun;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -65,15 +67,22 @@ public final class ContinueCommand implements Callable<Integer> {
                     CommandFailure.NOT_FOUND,
                     folder + " holds no run: there is no " + RunFolder.RECIPE + "; name the --dir of a training run");
         }
-        TrainSpec finished = read(recorded, List.of()).spec().train();
+        RunSpec run = TuningRun.read(read(recorded, List.of()).spec(), folder);
+        TrainSpec finished = run.train();
         requireFinished(folder, recorded, finished.steps());
         long last = Math.addExact(finished.steps(), Long.parseLong(steps.substring(1)));
-        Recipe longer = read(recorded, List.of("train.steps=" + last));
+        List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
+        if (run.kind().tunes()) {
+            // these recipes derive their length and the end of the decay from each other
+            overrides.addAll(List.of(
+                    "train.epochs=0",
+                    "train.schedule.decay_steps=" + finished.schedule().decaySteps()));
+        }
+        Recipe longer = read(recorded, overrides);
         String idle = IdleStepsRule.reason(longer.spec().train(), finished.steps(), folder);
         if (idle != null && !rateZero) {
             throw new CommandFailure(CommandFailure.USAGE, idle);
         }
-        List<String> overrides = new ArrayList<>(List.of("train.steps=" + last));
         overrides.addAll(training.overrides());
         Recipe recipe = read(recorded, overrides);
         HubRecipes.download(spec, recipe);

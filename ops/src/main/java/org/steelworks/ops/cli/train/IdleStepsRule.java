@@ -17,15 +17,11 @@ public final class IdleStepsRule {
      * @return why steps would change nothing and what to do, or null where all of them change something
      */
     public static String reason(TrainSpec train, long done, Path run) {
-        long idle = train.steps() - firstIdle(train, done);
-        if (idle == 0) {
+        String what = idle(train, done);
+        if (what == null) {
             return null;
         }
-        long useful = train.steps() - done - idle;
-        String what = useful == 0
-                ? "The learning rate of all " + idle + " new steps is 0, they would change nothing"
-                : "The learning rate is 0 from step " + (done + useful + 1) + " on, so the last " + idle
-                        + " new steps would change nothing";
+        long useful = firstIdle(train, done) - done;
         return what + ": the " + train.schedule().name().key() + " schedule ends at step "
                 + train.schedule().decaySteps()
                 + " (train.schedule.decay_steps) with a learning rate of 0 (train.schedule.min_lr), and a run keeps its"
@@ -34,6 +30,19 @@ public final class IdleStepsRule {
                 + " --out W, then set model.init: W in a recipe with a new schedule. A recipe whose min_lr is"
                 + " above 0, or whose schedule is constant, can always be continued. --rate-zero runs the steps"
                 + " anyway";
+    }
+
+    /** Which of the steps after {@code done} would change nothing; null where there are none. */
+    static String idle(TrainSpec train, long done) {
+        long first = firstIdle(train, done);
+        long idle = train.steps() - first;
+        if (idle == 0 || LearningRateSchedule.of(train).rate(train.steps() - 1) > 0) {
+            return null;
+        }
+        return first == done
+                ? "The learning rate of all " + idle + " new steps is 0, they would change nothing"
+                : "The learning rate is 0 from step " + (first + 1) + " on, so the last " + idle
+                        + " new steps would change nothing";
     }
 
     /** The first new step, counted from 0, without a rate; the schedule does not rise again once it has fallen to 0. */

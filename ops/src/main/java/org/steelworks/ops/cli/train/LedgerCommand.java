@@ -9,6 +9,7 @@ import org.steelworks.ops.cli.client.VerifyFollower;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.jobs.verify.LedgerReplay;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -63,18 +64,8 @@ public final class LedgerCommand implements Runnable {
             }
         }
         List<LedgerReplay.Verdict> verdicts;
-        try (ProgressLine progress = Invocation.of(spec).progress("computing")) {
-            verdicts = LedgerReplay.verify(dir, from == null ? 1 : from, to, new LedgerReplay.Listener() {
-                @Override
-                public void note(String sentence) {
-                    spec.commandLine().getErr().println(sentence);
-                }
-
-                @Override
-                public void computed(long done, long total) {
-                    progress.show(done, total, done + "/" + total + " steps");
-                }
-            });
+        try (ReplayProgress progress = new ReplayProgress(spec, "computing")) {
+            verdicts = LedgerReplay.verify(dir, from == null ? 1 : from, to, progress);
         }
         if (verdicts.isEmpty()) {
             throw new CommandFailure(CommandFailure.FAILED, dir + ": none of these steps could be computed again");

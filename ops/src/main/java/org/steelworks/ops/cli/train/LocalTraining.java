@@ -21,6 +21,7 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
+import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.NewChapter;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
@@ -29,6 +30,7 @@ import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.files.RunThreads;
+import org.steelworks.ops.jobs.history.RunOrigin;
 import org.steelworks.ops.jobs.machine.CudaDevices;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.wiring.EndSignals;
@@ -91,6 +93,9 @@ public final class LocalTraining {
      * @throws DeviceMissingException when this machine has no device as the recipe wants
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+        try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
+            RunOrigin.prepare(recipe, folder, false, progress);
+        }
         RunThreads there = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, there);
         String refusal =

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Draws a curve over steps as SVG: nice ticks, grid, one line; gaps where a value is not finite. Colours come from CSS
+ * Draws curves over steps as SVG: nice ticks, grid, a line each; gaps where a value is not finite. Colours come from CSS
  * classes ({@code chart-line}, {@code chart-grid}, {@code chart-axis}, {@code chart-mark}); {@link #standalone} adds
  * them for files.
  */
@@ -20,6 +20,15 @@ public final class LineChart {
     private static final int TICKS = 5;
     /** So many points are shown as dots besides. */
     private static final int FEW = 40;
+
+    /** Colours of the curves of one chart, in a file. Pages have them as the classes {@code series-0} and so on. */
+    private static final List<String> COLOURS =
+            List.of("#1f5fbf", "#c2410c", "#0d7045", "#9333ea", "#b8860b", "#0e7490", "#be185d", "#475569");
+
+    /** Curves of one chart at most. */
+    public static final int MAX_CURVES = 8;
+
+    private static final int LEGEND_LINE = 16;
 
     /** A value at a step. */
     public record Point(long step, double value) {}
@@ -42,20 +51,27 @@ public final class LineChart {
     /** A vertical line at a step, such as a recovery. */
     public record Mark(long step, String label) {}
 
-    private final Curve curve;
+    private final String title;
+    private final List<Curve> curves;
     private final List<Mark> marks;
     private final long firstStep;
     private final long lastStep;
     private final Axis axis;
 
     public LineChart(Curve curve, List<Mark> marks) {
-        this.curve = curve;
+        this(curve.title(), List.of(curve), marks);
+    }
+
+    /** @param curves at most {@link #MAX_CURVES}; the first one is drawn on top */
+    public LineChart(String title, List<Curve> curves, List<Mark> marks) {
+        this.title = title;
+        this.curves = List.copyOf(curves);
         this.marks = List.copyOf(marks);
-        List<Point> points = curve.points();
-        this.firstStep = points.isEmpty() ? 0 : points.get(0).step();
-        this.lastStep = points.isEmpty()
-                ? 1
-                : Math.max(firstStep + 1, points.get(points.size() - 1).step());
+        List<Point> points =
+                curves.stream().flatMap(curve -> curve.points().stream()).toList();
+        this.firstStep = points.stream().mapToLong(Point::step).min().orElse(0);
+        this.lastStep = Math.max(
+                firstStep + 1, points.stream().mapToLong(Point::step).max().orElse(0));
         double low = Double.POSITIVE_INFINITY;
         double high = Double.NEGATIVE_INFINITY;
         for (Point point : points) {
@@ -92,6 +108,9 @@ public final class LineChart {
                 return String.format(Locale.ROOT, "%.1e", value);
             }
             int digits = (int) Math.max(0, Math.ceil(-Math.log10(step) + 0.001));
+            // a step of 0.25 needs one more digit than one of 0.2
+            double units = step * Math.pow(10, digits);
+            digits += Math.abs(units - Math.rint(units)) > 0.01 ? 1 : 0;
             return String.format(Locale.ROOT, "%." + Math.min(6, digits) + "f", value);
         }
     }
@@ -107,15 +126,17 @@ public final class LineChart {
     /** The chart for a page: no colours of its own. */
     public String svg() {
         StringBuilder out = new StringBuilder();
-        open(out);
+        open(out, HEIGHT);
         body(out);
         return out.append("</svg>").toString();
     }
 
-    /** The chart for a file: with colours and a white ground. */
+    /** The chart for a file: with colours and a white ground. Several curves get a legend. */
     public String standalone() {
         StringBuilder out = new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-        open(out);
+        int legend = curves.size() > 1 ? curves.size() : 0;
+        int height = HEIGHT + legend * LEGEND_LINE;
+        open(out, height);
         out.append(
                         "<style>.chart-line{fill:none;stroke:#1f5fbf;stroke-width:1.6}.chart-dot{fill:#1f5fbf}.chart-grid{stroke:#dfe3ea}")
                 .append(
@@ -123,17 +144,25 @@ public final class LineChart {
                 .append("</style><rect width=\"")
                 .append(WIDTH)
                 .append("\" height=\"")
-                .append(HEIGHT)
+                .append(height)
                 .append("\" fill=\"#fff\"/>");
+        for (int i = 0; i < legend; i++) {
+            String series = ".series-" + i;
+            out.append("<style>" + series + "{stroke:" + COLOURS.get(i) + "}circle" + series + "{fill:" + COLOURS.get(i)
+                    + "}</style>");
+            double y = HEIGHT + (i + 0.3) * LEGEND_LINE;
+            line(out, "chart-line series-" + i, LEFT, y, LEFT + 24, y);
+            label(out, "start", LEFT + 32, y + 4, curves.get(i).title());
+        }
         body(out);
         return out.append("</svg>\n").toString();
     }
 
-    private void open(StringBuilder out) {
+    private void open(StringBuilder out, int height) {
         out.append("<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"chart\" role=\"img\" viewBox=\"0 0 ")
                 .append(WIDTH)
                 .append(' ')
-                .append(HEIGHT)
+                .append(height)
                 .append("\" data-left=\"")
                 .append(LEFT)
                 .append("\" data-right=\"")
@@ -143,7 +172,7 @@ public final class LineChart {
                 .append("\" data-last=\"")
                 .append(lastStep)
                 .append("\"><title>")
-                .append(escape(curve.title()))
+                .append(escape(title))
                 .append("</title>");
     }
 
@@ -160,7 +189,9 @@ public final class LineChart {
                 line(out, "chart-mark", x(mark.step()), TOP, x(mark.step()), HEIGHT - BOTTOM);
             }
         }
-        curve(out);
+        for (int i = curves.size() - 1; i >= 0; i--) {
+            curve(out, curves.get(i), curves.size() > 1 ? " series-" + i : "");
+        }
     }
 
     private List<Long> stepTicks() {
@@ -175,7 +206,7 @@ public final class LineChart {
         return ticks;
     }
 
-    private void curve(StringBuilder out) {
+    private void curve(StringBuilder out, Curve curve, String series) {
         StringBuilder path = new StringBuilder();
         boolean pen = false;
         for (Point point : curve.points()) {
@@ -189,17 +220,17 @@ public final class LineChart {
                     .append(number(y(point.value())));
             pen = true;
         }
-        out.append("<path class=\"chart-line\" d=\"").append(path).append("\"/>");
+        out.append("<path class=\"chart-line" + series + "\" d=\"").append(path).append("\"/>");
         if (curve.points().size() <= FEW) {
             curve.points().stream()
                     .filter(point -> Double.isFinite(point.value()))
-                    .forEach(point -> dot(out, point));
+                    .forEach(point -> dot(out, point, series));
         }
     }
 
     /** Shows its numbers to who points at it. */
-    private void dot(StringBuilder out, Point point) {
-        out.append("<circle class=\"chart-dot\" r=\"3\" cx=\"")
+    private void dot(StringBuilder out, Point point, String series) {
+        out.append("<circle class=\"chart-dot" + series + "\" r=\"3\" cx=\"")
                 .append(number(x(point.step())))
                 .append("\" cy=\"")
                 .append(number(y(point.value())))

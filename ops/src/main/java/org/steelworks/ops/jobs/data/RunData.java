@@ -2,13 +2,17 @@ package org.steelworks.ops.jobs.data;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.feed.RunShards;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
+import org.steelworks.data.plan.SampleRange;
 import org.steelworks.data.shard.BlockSource;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.format.InvalidShard;
@@ -91,6 +95,31 @@ public final class RunData implements AutoCloseable {
     /** Digest of the recipe with the data that the run began with. */
     public String recipeDigest() {
         return book.recipeDigest();
+    }
+
+    /** What a checkpoint of the run says of itself after a step. */
+    public CheckpointFacts facts(long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
+        long nextSample = step * feed().globalBatch();
+        return new CheckpointFacts(
+                recipeDigest(),
+                fingerprint,
+                step,
+                appliedSteps,
+                ledger().usedBefore(nextSample).toCanonicalJson(),
+                nextSample,
+                model,
+                book.tokenizerDigest(),
+                book.base());
+    }
+
+    /** The numbers of consecutive samples, one sample after another. */
+    public int[] read(SampleRange samples) throws IOException {
+        int length = blocks().blockLength();
+        int[] numbers = new int[samples.count() * length];
+        for (int i = 0; i < samples.count(); i++) {
+            blocks().read(samples.first() + i, numbers, i * length);
+        }
+        return numbers;
     }
 
     /** What the run's files must know. */

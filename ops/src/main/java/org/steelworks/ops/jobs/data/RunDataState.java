@@ -160,6 +160,16 @@ public final class RunDataState {
         return recipeDigest;
     }
 
+    /** The frozen model of a run that trains an adapter; else null. */
+    public BaseModel base() {
+        return base;
+    }
+
+    /** Null where the run has no tokenizer. */
+    public String tokenizerDigest() {
+        return tokenizerDigest;
+    }
+
     /** What a user should know of files that were passed over, a sentence each. */
     public List<String> notes() {
         return listing.notes();
@@ -190,7 +200,7 @@ public final class RunDataState {
                 record,
                 feed,
                 spec.data().sequenceLength(),
-                spec.checkpoint().keep(),
+                RunFolder.Retention.of(spec),
                 fence,
                 spec.objective(),
                 base);

@@ -12,6 +12,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.VerificationSpec;
 import org.steelworks.ops.jobs.eval.EvalMain.Ask;
 import org.steelworks.ops.jobs.verify.LedgerReplay;
+import org.steelworks.ops.jobs.verify.Replay;
 import org.steelworks.ops.jobs.verify.VerifiedPart;
 
 /** What an {@link EvalMain} does for a verification: it computes parts of a run's steps again, one after another. */
@@ -48,7 +49,7 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
         List<String> notes = new ArrayList<>();
         long last = part.to() - 1;
         List<LedgerReplay.Verdict> verdicts =
-                LedgerReplay.verify(run(), checkpoints(), part.from(), last, new LedgerReplay.Listener() {
+                LedgerReplay.verify(run(), checkpoints(), part.from(), last, new Replay.Listener() {
                     private long toldNs = System.nanoTime();
 
                     @Override

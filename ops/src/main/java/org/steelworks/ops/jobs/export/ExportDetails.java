@@ -12,6 +12,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.jobs.files.RunFolder;
 
 /** The choices that every export makes in the same way. Blocks on the disk. */
 public final class ExportDetails {
@@ -48,9 +49,13 @@ public final class ExportDetails {
      */
     public static ModelCard card(String title, ModelFolder model, Path run, List<Path> scores) throws IOException {
         List<String> origin = new ArrayList<>(List.of(model.origin()));
-        if (Files.isRegularFile(run.resolve(StepLedgerFile.FILE))) {
-            try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "")) {
-                ledger.chapters().stream()
+        Path folder = model.huggingFace().isPresent() ? run : RunFolder.of(run);
+        if (Files.isRegularFile(folder.resolve(StepLedgerFile.FILE))) {
+            try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "")) {
+                ledger.forks().stream()
+                        .map(fork -> "its run was " + fork.sentence())
+                        .forEach(origin::add);
+                ledger.replayChapters().stream()
                         .skip(1)
                         .map(chapter -> "chapter " + chapter.number() + " of its run began after step " + chapter.step()
                                 + ": " + chapter.differs())

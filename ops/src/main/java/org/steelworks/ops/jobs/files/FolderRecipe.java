@@ -91,7 +91,13 @@ public final class FolderRecipe {
         }
     }
 
-    static String recorded(Path dir) throws IOException {
+    /** The digest in the first line of a folder's recipe; null before the run has started. */
+    public static String digest(Path dir) throws IOException {
+        return digest(recorded(dir), List.of());
+    }
+
+    /** The text of a folder's recipe; empty where it has none. */
+    public static String recorded(Path dir) throws IOException {
         Path file = dir.resolve(RunFolder.RECIPE);
         return Files.isRegularFile(file) ? Files.readString(file) : "";
     }

@@ -199,6 +199,11 @@ public final class RunDataFile {
     }
 
     private void write(DataRecord data) throws IOException {
+        write(dir, data);
+    }
+
+    /** Writes the record into the folder of a run that has not started yet. */
+    public static void write(Path dir, DataRecord data) throws IOException {
         byte[] text = DataRecordText.write(data).getBytes(StandardCharsets.UTF_8);
         new AtomicPublish(new DirectoryStore(dir)).file("", FILE, text);
     }

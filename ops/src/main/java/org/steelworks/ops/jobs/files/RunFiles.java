@@ -132,7 +132,8 @@ public final class RunFiles implements RunPorts {
         this.lockWait = lockWait;
         this.gate = new CopyGate(copies);
         this.schedule = schedule;
-        this.publisher = new CheckpointPublisher(new DirectoryStore(folder.checkpoints()), folder.keepCheckpoints());
+        this.publisher = new CheckpointPublisher(
+                new DirectoryStore(folder.checkpoints()), folder.retention().newest(), folder.retention()::isPermanent);
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
@@ -417,7 +418,8 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<Chapter> distrust(Chapter present, long trusted, String why) {
         return submitCopied(() -> {
             endChapter();
-            List<String> aside = catalog.setAside(trusted);
+            List<String> aside =
+                    catalog.setAside(Math.max(trusted, folder.retention().forkStep()));
             CheckpointFacts opening = newestValid();
             String all = aside.isEmpty() ? why : why + "; set aside: " + String.join(", ", aside);
             long step = opening == null ? 0 : opening.step();

@@ -10,6 +10,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.plan.FeedPlan;
 
 /**
@@ -23,7 +24,7 @@ import org.steelworks.data.plan.FeedPlan;
  * @param data its shards and what is added to them
  * @param feed samples of each step
  * @param sequenceLength tokens a sequence feeds to the model
- * @param keepCheckpoints newest checkpoints kept
+ * @param retention which checkpoints it keeps
  * @param fence fencing number of the scheduler that started the run
  * @param objective what it makes of its samples; null for plain text
  * @param base the frozen model of a run that trains an adapter; else null
@@ -39,10 +40,32 @@ public record RunFolder(
         RunDataFile data,
         FeedPlan feed,
         int sequenceLength,
-        int keepCheckpoints,
+        Retention retention,
         long fence,
         ObjectiveSpec objective,
         BaseModel base) {
+    /**
+     * Which checkpoints a run keeps.
+     *
+     * @param newest how many of the newest ones
+     * @param every those at multiples of this step stay; 0 for none
+     * @param forkStep the checkpoint that a fork starts from stays; 0 for other runs
+     */
+    public record Retention(int newest, long every, long forkStep) {
+
+        /** That of a recipe. */
+        public static Retention of(RunSpec spec) {
+            return new Retention(
+                    spec.checkpoint().keep(),
+                    spec.checkpoint().keepEvery(),
+                    spec.fork() == null ? 0 : spec.fork().step());
+        }
+
+        boolean isPermanent(long step) {
+            return step == forkStep || (every > 0 && step % every == 0);
+        }
+    }
+
     /** Name of the file with the recipe as it was resolved. */
     public static final String RECIPE = "recipe.resolved.yaml";
 

@@ -7,6 +7,7 @@ import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.data.finetune.example.TemplateRule;
@@ -28,7 +29,7 @@ public record StartingModel(
     /** Reads what lies with the weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
-        Path init = Path.of(model.init());
+        Path init = StepName.folderOf(Path.of(model.init()));
         if (HubName.ofSnapshot(init).isPresent() && !RepositoryFiles.usable(init, HubPart.MODEL)) {
             // recipes are read, and examples shown, before the weights of a hub model are downloaded
             Path tokenizer = named == null ? init : named;

@@ -26,7 +26,7 @@ public final class SubmittedExamples {
         List<JsonNode> reports = new ArrayList<>();
         for (int i = 0; i < stages.size(); i++) {
             RunSpec run = stages.get(i).spec();
-            if (run.kind().tunes()) {
+            if (run.kind().tunes() && run.fork() == null) {
                 ObjectNode report = json(ExampleSurvey.of(
                         run.examples(), run.kind(), RewardKeys.of(run.objective()), TIME.dividedBy(stages.size())));
                 reports.add(recipe.stages().isEmpty() ? report : report.put("stage", i + 1));

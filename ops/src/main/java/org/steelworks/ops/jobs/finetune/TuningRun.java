@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
@@ -89,6 +90,23 @@ public final class TuningRun {
         }
     }
 
+    /** Makes a copy of another run's rows name the starting weights and the tokenizer in their new run. */
+    public static void adopt(Path dir) throws IOException {
+        Made made = made(dir);
+        write(
+                dir,
+                new Made(
+                        dir.resolve(AdaptedModel.START).toString(),
+                        dir.resolve(RunTokenizer.FOLDER).toString(),
+                        made.rows(),
+                        made.arithmetic()));
+    }
+
+    private static void write(Path dir, Made made) throws IOException {
+        new AtomicPublish(new DirectoryStore(dir))
+                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
+    }
+
     /** Whether a run's folder has its rows. */
     public static boolean isMade(Path dir) {
         return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
@@ -141,9 +159,7 @@ public final class TuningRun {
             // each step asks the reference itself
             rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
         }
-        Made made = new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST);
-        new AtomicPublish(store)
-                .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(made));
+        write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST));
     }
 
     private static boolean keepsReference(RunSpec spec) {

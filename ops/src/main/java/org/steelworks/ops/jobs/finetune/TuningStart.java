@@ -11,6 +11,8 @@ import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
@@ -18,7 +20,10 @@ import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.jobs.files.StartingModel;
 
 /** The weights that a fine-tuning run begins with. Blocks on the disk. */
-final class TuningStart {
+public final class TuningStart {
+    /** The folder in a run's own that holds the state of {@code model.init: RUN@STEP} until the start is copied from it. */
+    public static final String STEP = "start.step";
+
     private static final String FOLDER = AdaptedModel.START;
     private static final String CONFIG = "config.json";
 
@@ -46,6 +51,7 @@ final class TuningStart {
         Path init = spec.model().init() == null ? null : Path.of(spec.model().init());
         if (init != null
                 && (PeftConfig.isIn(init)
+                        || StepName.of(init).isPresent()
                         || Files.exists(init.resolve(Manifest.FILE))
                         || Files.isDirectory(init.resolve(CheckpointLocation.FOLDER)))
                 && !isWholeModel(init)) {
@@ -62,6 +68,11 @@ final class TuningStart {
         return copied ? spec.withInit(run.resolve(FOLDER).toString()) : spec;
     }
 
+    /** Whether a run has its own copy of its starting weights. */
+    public static boolean isCopied(Path run) {
+        return isWholeModel(run.resolve(FOLDER));
+    }
+
     private static boolean isWholeModel(Path folder) {
         return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
     }
@@ -69,7 +80,7 @@ final class TuningStart {
     private static Path copy(Path init, Path tokenizer, ModelUsage usage, Path run) throws IOException {
         Path copy = run.resolve(FOLDER);
         if (!Files.isRegularFile(copy.resolve(CONFIG))) {
-            try (ModelFolder folder = ModelFolder.open(init)) {
+            try (ModelFolder folder = ModelFolder.open(StepName.of(init).isPresent() ? run.resolve(STEP) : init)) {
                 ModelCard card = new ModelCard(FOLDER, List.of(folder.origin()), List.of());
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
@@ -77,6 +88,7 @@ final class TuningStart {
                         .export(folder.spec(), folder.source(), copy);
             }
         }
+        Disk.delete(run.resolve(STEP));
         return copy;
     }
 

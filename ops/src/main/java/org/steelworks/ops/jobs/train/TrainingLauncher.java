@@ -18,6 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
+import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.policy.SaveSchedule;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -28,6 +29,8 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.machine.RunNotice;
@@ -58,6 +61,8 @@ import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.jobs.history.RunOrigin;
+import org.steelworks.ops.jobs.verify.Replay;
 
 /**
  * Starts a training run: has a node open its data, then starts its coordinator, which it owns, and tells it when another
@@ -163,6 +168,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (refusal != null) {
             throw new IOException(refusal);
         }
+        RunOrigin.prepare(request.recipe(), dir, request.confined(), progress());
         boolean isMade = TuningRun.isMade(dir);
         RunSpec asked = request.recipe().spec();
         RunSpec prepared = TuningRun.prepared(request.confined() ? asked.asConfined() : asked, dir);
@@ -174,6 +180,28 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 record,
                 isMade ? "" : TuningRun.examples(prepared, dir),
                 null);
+    }
+
+    /** Shows a replay as the reason why the job has no step yet. Any thread. */
+    private Replay.Listener progress() {
+        return new Replay.Listener() {
+            private long percent = -1;
+
+            @Override
+            public void note(String sentence) {
+                LoggerFactory.getLogger(TrainingLauncher.class).info("run {}: {}", request.job(), sentence);
+            }
+
+            @Override
+            public void computed(long done, long total) {
+                if (done * 100 / total != percent) {
+                    percent = done * 100 / total;
+                    request.replyTo()
+                            .tell(new RunUpdate.Waiting(
+                                    done == total ? Reason.NONE : ReasonCode.REPLAYING_PARENT.of(done, total)));
+                }
+            }
+        };
     }
 
     private RunId run() {
@@ -389,6 +417,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private RunDataState book(ShardListing listing) throws IOException {
         RunDataState opened = RunDataState.of(spec, request.dir(), known, listing);
+        RunOrigin.adopt(folder(opened));
         FolderRecipe.requireSame(folder(opened), RunRecipes.reader());
         return opened;
     }

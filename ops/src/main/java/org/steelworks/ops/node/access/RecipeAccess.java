@@ -7,8 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
@@ -19,6 +22,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RecipeUse;
@@ -47,6 +51,8 @@ final class RecipeAccess {
     private final TokenAccess access;
     private final ReadAccess reads;
     private final Path dir;
+    /** Runs that are checked already. The starting model of one may be a step of itself. */
+    private final Set<Path> replayed = new HashSet<>();
 
     /** @param dir the job's folder, or null */
     RecipeAccess(TokenAccess access, Path dir) {
@@ -99,21 +105,31 @@ final class RecipeAccess {
     private void require(RecipeUse.File use) {
         String key = use.key();
         Path path = use.path();
-        if (use.hub().isPresent() && (path.startsWith(NO_FOLDER) || (reads.allows(path) && !Files.exists(path)))) {
+        if (use.hub().isPresent()
+                && (path.startsWith(NO_FOLDER) || (reads.allows(path) && !Files.exists(StepName.folderOf(path))))) {
             access.requireHubModel(key, use.hub().get());
             return;
         }
         Runnable check =
                 switch (use.purpose()) {
                     case DATA -> () -> reads.require(key, path);
-                    case MODEL -> () -> model(key, path);
+                    case MODEL -> () -> modelOrStep(key, path);
+                    case FORKED_RUN -> () -> recordedRun(key, path, false);
                     case SCORED_MODEL -> () -> scoredModel(key, path);
                     case OPERATORS -> () -> operators(key, path);
-                    case VERIFIED_RUN -> () -> verifiedRun(key, path);
+                    case VERIFIED_RUN -> () -> recordedRun(key, path, true);
                     case HELD_CHECKPOINTS -> () -> heldCheckpoints(key, path);
                     case OUTPUT -> () -> access.writes().requireInside(key, path, dir);
                 };
         check.run();
+    }
+
+    /** A step of a run is replayed, with everything that the run names. */
+    private void modelOrStep(String key, Path path) {
+        // whether a folder exists is only revealed where the token may read
+        Optional<StepName> step = StepName.of(path).filter(name -> reads.allows(name.run()));
+        step.ifPresent(name -> recordedRun(key, name.run(), false));
+        model(key, step.map(StepName::run).orElse(path));
     }
 
     /** The tokenizer and the chat template of a checkpoint come from the run around it. */
@@ -206,15 +222,24 @@ final class RecipeAccess {
         ifPresent(key, file.resolveSibling("models"));
     }
 
-    /** A verification runs the recipe in the run's folder, with its reward command and the data that was added later. */
-    private void verifiedRun(String key, Path run) {
+    /**
+     * A replay runs the recipe in the run's folder, with its reward command and the data that was added later.
+     *
+     * @param writes whether the job adds files to that folder
+     */
+    void recordedRun(String key, Path run, boolean writes) {
         existing(key, run);
-        access.writes().requireRun(key, run);
+        if (writes) {
+            access.writes().requireRun(key, run);
+        }
+        if (!replayed.add(run)) {
+            return;
+        }
         for (RecipeUse use : parse(key, run.resolve(RunFolder.RECIPE), text -> uses(text, RunFolder.RECIPE, run))) {
             String inner = key + ": " + use.key();
             if (use instanceof RecipeUse.Program program) {
                 access.requireProgram(new RecipeUse.Program(inner, program.written(), program.resolved()));
-            } else if (use instanceof RecipeUse.File file) {
+            } else if (use instanceof RecipeUse.File file && file.purpose() != Purpose.FORKED_RUN) {
                 if (file.purpose() == Purpose.VERIFIED_RUN) {
                     throw invalid(key, run, "is a verification, not a training run");
                 }

@@ -2,6 +2,7 @@ package org.steelworks.ops.node.access;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
@@ -59,6 +60,15 @@ public final class TokenAccess {
             writes.requireJobFolder(dir);
         }
         return new RecipeAccess(this, dir).require(text, name, folder);
+    }
+
+    /** Checks everything that a replay of a run reads. */
+    public void requireRun(String key, Path run) {
+        try {
+            new RecipeAccess(this, null).recordedRun(key, run, false);
+        } catch (InvalidPathException e) {
+            throw new AccessRefused(Kind.INVALID, "a path is not valid: " + e.getReason(), "Correct the path");
+        }
     }
 
     void requireProgram(RecipeUse.Program program) {

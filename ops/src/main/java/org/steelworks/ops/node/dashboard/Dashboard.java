@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,10 +23,13 @@ import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.io.RecentMap;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.jobs.curves.LineChart;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
 import org.steelworks.ops.jobs.files.Completions;
@@ -36,6 +40,7 @@ import org.steelworks.ops.node.http.Answers;
 import org.steelworks.ops.node.http.Call;
 import org.steelworks.ops.node.http.Endpoint;
 import org.steelworks.ops.node.http.ErrorCode;
+import org.steelworks.ops.node.http.HistoryRoutes;
 import org.steelworks.ops.node.http.Problem;
 import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.node.http.Router;
@@ -62,6 +67,8 @@ public final class Dashboard {
 
     private final ClusterStateSource state;
     private final RunCurves curves;
+    private final HistoryRoutes history;
+    private final RunFamilies families = new RunFamilies();
     private final Tokens tokens;
     private final boolean tls;
     private final Executor blocking;
@@ -74,7 +81,14 @@ public final class Dashboard {
      * @param curves shared with the API
      * @param tls whether cookies may travel over TLS only
      */
-    public Dashboard(ActorSystem<?> system, ClusterStateSource state, RunCurves curves, Tokens tokens, boolean tls) {
+    public Dashboard(
+            ActorSystem<?> system,
+            ClusterStateSource state,
+            RunCurves curves,
+            HistoryRoutes history,
+            Tokens tokens,
+            boolean tls) {
+        this.history = history;
         this.state = state;
         this.curves = curves;
         this.tokens = tokens;
@@ -89,6 +103,8 @@ public final class Dashboard {
                 Endpoint.get("/ui/cluster", Role.VIEWER, this::cluster),
                 Endpoint.get("/ui/runs/{id}", Role.VIEWER, this::run),
                 Endpoint.get("/ui/runs/{id}/compare", Role.VIEWER, this::compare),
+                Endpoint.get("/ui/runs/{id}/samples", Role.SUBMITTER, call -> history.samples(call)
+                        .thenApply(found -> page(call, 200, SamplesPage.render(Language.of(call), found)))),
                 Endpoint.get("/ui/login", null, call -> now(login(call, 200, "/", false))),
                 Endpoint.post("/ui/login", null, call -> now(enter(call))),
                 asset("steel.css", MediaTypes.TEXT_CSS.toContentType(HttpCharsets.UTF_8)),
@@ -194,7 +210,8 @@ public final class Dashboard {
                         operators(job),
                         scoreCurves(job),
                         asked,
-                        completions(job, AnswersSection.Wish.of(call.query())));
+                        completions(job, AnswersSection.Wish.of(call.query())),
+                        families.tree(job, snapshot));
         };
     }
 
@@ -203,10 +220,13 @@ public final class Dashboard {
                 .thenApplyAsync(
                         snapshot -> {
                             JobView job = find(snapshot, call);
+                            if (job.trains()) {
+                                return page(call, 200, runs(call, job, snapshot));
+                            }
                             if (!ComparisonPage.isEvaluation(job)) {
                                 throw ErrorCode.NO_SUCH_ROUTE.exception(
-                                        "the job " + job.id() + " does not evaluate a model",
-                                        "Compare jobs of kind eval");
+                                        "the job " + job.id() + " neither trains nor evaluates a model",
+                                        "Compare training jobs, or jobs of kind eval");
                             }
                             ComparisonWish wish = ComparisonWish.of(call.query());
                             return page(
@@ -215,6 +235,32 @@ public final class Dashboard {
                                     ComparisonPage.render(Language.of(call), job, snapshot, wish, comparisons));
                         },
                         blocking);
+    }
+
+    private String runs(Call call, JobView job, ClusterSnapshot snapshot) {
+        List<JobView> jobs = new ArrayList<>(List.of(job));
+        String[] ids = call.query().getOrDefault(RunsPage.WITH, "").split(",", -1);
+        if (ids.length >= LineChart.MAX_CURVES) {
+            throw ErrorCode.MALFORMED.exception(
+                    "so many runs do not fit into one chart", "Compare at most " + LineChart.MAX_CURVES);
+        }
+        for (String id : ids) {
+            jobs.add(snapshot.jobs().stream()
+                    .filter(other -> other.trains() && other.id().value().equals(id))
+                    .findFirst()
+                    .orElseThrow(() -> ErrorCode.NO_SUCH_ROUTE.exception(
+                            "there is no training job '" + id + "' to compare with", "Choose one on the run's page")));
+        }
+        try {
+            return RunsPage.render(
+                    Language.of(call),
+                    jobs,
+                    jobs.stream().map(curves::points).toList(),
+                    families.compare(jobs),
+                    families.tree(job, snapshot));
+        } catch (IOException | RecipeException | FormatException e) {
+            throw ErrorCode.HISTORY_REFUSED.exception(e.getMessage(), "Compare jobs that have started");
+        }
     }
 
     private static Map<String, Map<String, Double>> scores(JobView job) {

@@ -80,7 +80,8 @@ final class RunPage {
             List<OperatorCounts.Count> operators,
             List<ScoreCurve> scores,
             PageRequest asked,
-            Completions answers) {
+            Completions answers,
+            ForkTree family) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
         return new Frame(language, path).live(job.name(), html -> {
@@ -101,6 +102,7 @@ final class RunPage {
             page.tiles();
             page.charts(scores);
             new AnswersSection(html, words).of(job.id(), AnswersSection.Wish.of(asked.query()), answers);
+            new ForksSection(html, words).of(job, family, snapshot);
             page.timeline();
             List<WorkerView> workers = snapshot.workers().stream()
                     .filter(worker -> job.id().value().equals(worker.job()))
@@ -399,6 +401,9 @@ final class RunPage {
             html.open("figure").piece(new LineChart(curve, marks).svg());
         }
         html.close("figure");
+        if (field.equals("loss")) {
+            SamplesPage.form(html, words, job);
+        }
         html.open("details", "id", id + "-table").element("summary", words.say("chart.table"));
         Table table =
                 new Table(html, title, List.of("#" + words.say("col.step"), "#" + title), words.say("chart.none"));

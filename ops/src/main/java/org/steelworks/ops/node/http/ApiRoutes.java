@@ -32,6 +32,7 @@ public final class ApiRoutes {
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final ClusterStateSource state;
     private final Meters meters;
+    private final HistoryRoutes history;
     /** Pages that are open somewhere. */
     private final AtomicInteger pages = new AtomicInteger();
 
@@ -62,6 +63,8 @@ public final class ApiRoutes {
         Confinement confinement = new Confinement(access, jobs, blocking);
         SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, blocking);
         endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
+        this.history = new HistoryRoutes(jobs, submit, confinement, blocking);
+        endpoints.addAll(history.endpoints());
         endpoints.addAll(new DataRoutes(jobs, confinement).endpoints());
         endpoints.addAll(new UploadRoutes(uploads, tokens, confinement).endpoints());
         endpoints.addAll(new RunRoutes(jobs, curves, system).endpoints());
@@ -84,6 +87,11 @@ public final class ApiRoutes {
     /** All routes of the API. */
     public List<Endpoint> endpoints() {
         return List.copyOf(endpoints);
+    }
+
+    /** The dashboard shows the samples of a step under the same rules. */
+    public HistoryRoutes history() {
+        return history;
     }
 
     private static CompletionStage<HttpResponse> now(HttpResponse response) {

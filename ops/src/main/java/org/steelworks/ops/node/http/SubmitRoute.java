@@ -28,7 +28,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
 
     /** A submit as its caller sent it, with the text of its recipe. */
-    private record Request(
+    record Request(
             String key,
             String text,
             String called,
@@ -67,7 +67,7 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
     }
 
     /** A repeated submit gives its job even if its files have gone since, or the token may no longer read them. */
-    private CompletionStage<HttpResponse> submit(Call call, Request request) {
+    CompletionStage<HttpResponse> submit(Call call, Request request) {
         return jobs.recall(request.key(), replyTo -> request.submit(request.folder(), replyTo))
                 .thenCompose(earlier -> {
                     if (earlier.orElse(null) instanceof JobAnswer.Accepted same) {

@@ -95,26 +95,25 @@ final class NodeApi {
                 settings.jobs().copied() ? UploadPeers.start(system, store) : UploadCopies.NONE);
         uploads.sweepRegularly();
         RunCurves curves = new RunCurves();
-        List<Endpoint> api = new ApiRoutes(
-                        system,
-                        scheduler,
-                        state,
-                        meters,
-                        curves,
-                        settings.dir(),
-                        tokens,
-                        recipeCheck(config, settings),
-                        access,
-                        uploads)
-                .endpoints();
+        ApiRoutes api = new ApiRoutes(
+                system,
+                scheduler,
+                state,
+                meters,
+                curves,
+                settings.dir(),
+                tokens,
+                recipeCheck(config, settings),
+                access,
+                uploads);
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
         system.getWhenTerminated().whenComplete((done, failure) -> audit.close());
         CompletionStage<List<HttpServer>> bound = CompletableFuture.completedFuture(List.of());
-        List<Endpoint> routes = new ArrayList<>(api);
+        List<Endpoint> routes = new ArrayList<>(api.endpoints());
         routes.addAll(new DownloadRoute(system, scheduler, state, DownloadHost.singleton(system)).endpoints());
         for (HttpSettings http : servers) {
-            Dashboard dashboard =
-                    new Dashboard(system, state, curves, tokens, http.tls().isPresent());
+            Dashboard dashboard = new Dashboard(
+                    system, state, curves, api.history(), tokens, http.tls().isPresent());
             bound = bound.thenCompose(before -> bind(system, http, routes, dashboard, tokens, audit)
                     .thenApply(server ->
                             Stream.concat(before.stream(), Stream.of(server)).toList()));

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubException;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.recipe.Setting;
@@ -53,14 +54,19 @@ public final class RecipeFiles {
         RecipeFiles files = new RecipeFiles(recipe, here);
         RunSpec spec = recipe.spec();
         if (spec.model() != null) {
-            files.folder("model.init", spec.model().init());
+            String init = spec.model().init();
+            files.folder(
+                    "model.init",
+                    init == null ? null : StepName.folderOf(Path.of(init)).toString());
             files.folder("model.tokenizer", spec.model().tokenizer());
         }
         if (spec.data() != null) {
             files.shards("data.train", spec.data().train());
             files.shards("data.validation", spec.data().validation());
         }
-        if (spec.examples() != null) {
+        if (spec.fork() != null) {
+            files.folder("fork.run", spec.fork().run());
+        } else if (spec.examples() != null) {
             files.examples("data.train", spec.examples().train());
             files.examples("data.validation", spec.examples().validation());
         }

@@ -198,6 +198,18 @@
       showAnswers();
     }, bad ? 30000 : 5000);
   };
+  /* The node's pages learn of a new job a moment after the scheduler has accepted it. */
+  const openJob = async (id) => {
+    while (!(await (await fetch('/api/v1/status')).json()).jobs.some((job) => job.id === id)) {
+      await new Promise((resolve) => setTimeout(resolve, 200));
+    }
+    location.assign('/ui/runs/' + encodeURIComponent(id));
+  };
+  const forkBody = ([at, set, skip]) => JSON.stringify({
+    at: Number(at.value),
+    set: set.value.trim().split(/[\s,]+(?=[\w.]+=)/).filter(Boolean),
+    skip: skip.value.split(/[\s,]+/).filter(Boolean).map(Number),
+  });
   document.addEventListener('click', async (event) => {
     const button = event.target.closest('button[data-call]');
     if (!button) return;
@@ -207,18 +219,22 @@
       return;
     }
     if (button.dataset.sure && !confirm(button.dataset.sure)) return;
-    const field = button.parentElement.querySelector('input');
-    if (field && !field.reportValidity()) return;
+    const fields = [...button.parentElement.querySelectorAll('input')];
+    if (!fields.every((field) => field.reportValidity())) return;
+    const forks = 'fork' in button.dataset;
+    const sent = forks ? forkBody(fields) : button.dataset.body?.replace('%', fields.length ? String(Number(fields[0].value)) : '');
     const headers = { Authorization: 'Bearer ' + token };
-    if (button.dataset.body) headers['Content-Type'] = 'application/json';
+    if (sent) headers['Content-Type'] = 'application/json';
     button.disabled = true;
     try {
       const answer = await fetch(button.dataset.call, {
         method: button.dataset.method,
         headers,
-        body: button.dataset.body?.replace('%', field ? String(Number(field.value)) : ''),
+        body: sent,
       });
-      if (answer.ok) {
+      if (answer.ok && forks) {
+        await openJob((await answer.json()).id);
+      } else if (answer.ok) {
         tell(button, body.dataset.done, false);
       } else {
         const problem = await answer.json();
@@ -234,22 +250,35 @@
   /* Charts: the value under the pointer, from the same numbers as the API's. */
   const SVG = 'http://www.w3.org/2000/svg';
   let curve = { job: '', at: 0, points: [] };
-  document.addEventListener('pointermove', async (event) => {
-    const figure = event.target.closest('figure[data-chart]');
-    if (!figure) return;
-    const { job, chart } = figure.dataset;
+  const nearest = async (figure, event) => {
+    const { job } = figure.dataset;
     if (curve.job !== job || Date.now() - curve.at > 2000) {
       curve = { job, at: Date.now(), points: curve.job === job ? curve.points : [] };
-      const answer = await fetch('/api/v1/jobs/' + job + '/metrics');
-      if (answer.ok) curve.points = (await answer.json()).points;
+      curve.loading = fetch('/api/v1/jobs/' + job + '/metrics').then(async (answer) => {
+        if (answer.ok) curve.points = (await answer.json()).points;
+      });
     }
+    await curve.loading;
     const svg = figure.querySelector('svg');
-    if (!curve.points.length || !svg) return;
+    if (!curve.points.length || !svg) return null;
     const box = svg.getBoundingClientRect();
     const { left, right, first, last } = svg.dataset;
     const x = ((event.clientX - box.left) / box.width) * svg.viewBox.baseVal.width;
     const step = Number(first) + ((x - left) / (right - left)) * (last - first);
-    const near = curve.points.reduce((a, b) => (Math.abs(b.step - step) < Math.abs(a.step - step) ? b : a));
+    return curve.points.reduce((a, b) => (Math.abs(b.step - step) < Math.abs(a.step - step) ? b : a));
+  };
+  /* A click on the loss curve opens the samples of that step. */
+  document.addEventListener('click', async (event) => {
+    const figure = event.target.closest('figure[data-chart=loss]');
+    const near = figure && await nearest(figure, event);
+    if (near) location.assign('/ui/runs/' + figure.dataset.job + '/samples?step=' + near.step);
+  });
+  document.addEventListener('pointermove', async (event) => {
+    const figure = event.target.closest('figure[data-chart]');
+    const near = figure && await nearest(figure, event);
+    if (!near) return;
+    const svg = figure.querySelector('svg');
+    const { left, right, first, last } = svg.dataset;
     let cross = svg.querySelector('.chart-cross');
     if (!cross) {
       cross = svg.appendChild(document.createElementNS(SVG, 'line'));
@@ -260,7 +289,7 @@
     const at = Number(left) + ((near.step - first) / (last - first)) * (right - left);
     cross.setAttribute('x1', at);
     cross.setAttribute('x2', at);
-    const value = near[chart];
+    const value = near[figure.dataset.chart];
     figure.querySelector('.readout').textContent = near.step + ': ' + (value === null ? '–' : Number(value.toPrecision(6)));
   });
 })();

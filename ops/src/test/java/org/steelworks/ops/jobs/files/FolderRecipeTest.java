@@ -44,7 +44,7 @@ class FolderRecipeTest {
                 DataFiles.begun(dir),
                 new FeedPlan(8, 4, 1),
                 64,
-                2,
+                new RunFolder.Retention(2, 0, 0),
                 1,
                 null,
                 null);

@@ -115,7 +115,7 @@ class RunFilesTest {
                 data(),
                 new FeedPlan(8, 4, 1),
                 64,
-                2,
+                new RunFolder.Retention(2, 0, 0),
                 fence,
                 null,
                 null);

@@ -57,7 +57,8 @@ class CleaningPageTest {
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
                 List.of(),
                 PageRequest.NOTHING,
-                Completions.NONE);
+                Completions.NONE,
+                null);
 
         assertThat(page)
                 .contains(
@@ -79,7 +80,8 @@ class CleaningPageTest {
                 List.of(),
                 List.of(),
                 PageRequest.NOTHING,
-                Completions.NONE);
+                Completions.NONE,
+                null);
 
         assertThat(page).contains("57", "1\u202f234", "–");
     }

@@ -61,6 +61,9 @@ class RoleTableTest {
             submitter POST /api/v1/jobs
             submitter GET /api/v1/jobs/{id}/download
             submitter GET /ui/runs/{id}/download
+            submitter POST /api/v1/jobs/{id}/fork
+            submitter GET /api/v1/jobs/{id}/samples
+            submitter GET /ui/runs/{id}/samples
             operator  DELETE /api/v1/jobs/{id}
             operator  POST /api/v1/jobs/{id}/stop
             operator  POST /api/v1/jobs/{id}/resume
@@ -127,6 +130,7 @@ class RoleTableTest {
             new Key("sft", "model.tokenizer", Use.READS_FOLDER),
             new Key("sft", "data.train", Use.READS_FILE, SOURCES),
             new Key("sft", "data.validation", Use.READS_FOLDER, SOURCES),
+            new Key("sft", "fork.run", Use.READS_FOLDER),
             new Key("dpo", "dpo.reference", Use.READS_FOLDER),
             new Key("grpo", "grpo.reward.command", Use.RUNS),
             new Key("prepare", "prepare.in", Use.READS_FOLDER, "[%s]"),
@@ -299,7 +303,7 @@ class RoleTableTest {
                 write(path, key.name().equals("prepare.recipe") ? "process: [clean_email_mapper: {}]" : sft)
                         .toString();
             case READS_FOLDER ->
-                write(path.resolve(key.name().equals("verify.run") ? "recipe.resolved.yaml" : "config.json"), sft)
+                write(path.resolve(key.name().endsWith(".run") ? "recipe.resolved.yaml" : "config.json"), sft)
                         .getParent()
                         .toString();
         };

@@ -138,19 +138,19 @@ public final class RunningServer implements AutoCloseable {
                 new UploadUsers(kit.system(), scheduler),
                 UploadCopies.NONE);
         RunCurves curves = new RunCurves();
-        List<Endpoint> endpoints = new ArrayList<>(new ApiRoutes(
-                        kit.system(),
-                        scheduler,
-                        state,
-                        new Meters(),
-                        curves,
-                        folder,
-                        tokens,
-                        (recipe, name, at, confined) -> found,
-                        new Access(AccessSettings.from(root, folder, jobs.dir()), hub),
-                        uploads)
-                .endpoints());
-        Dashboard dashboard = new Dashboard(kit.system(), state, curves, tokens, false);
+        ApiRoutes api = new ApiRoutes(
+                kit.system(),
+                scheduler,
+                state,
+                new Meters(),
+                curves,
+                folder,
+                tokens,
+                (recipe, name, at, confined) -> found,
+                new Access(AccessSettings.from(root, folder, jobs.dir()), hub),
+                uploads);
+        List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
+        Dashboard dashboard = new Dashboard(kit.system(), state, curves, api.history(), tokens, false);
         endpoints.addAll(dashboard.endpoints());
         endpoints.addAll(
                 new DownloadRoute(kit.system(), scheduler, state, kit.spawn(DownloadHost.create())).endpoints());

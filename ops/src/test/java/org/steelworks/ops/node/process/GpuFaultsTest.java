@@ -65,7 +65,8 @@ class GpuFaultsTest {
                 0,
                 0,
                 0,
-                device);
+                device,
+                List.of());
         return faults.refusal(new RunSetup(new RunId(run), null, train, 8, "", "", 1, 0))
                 .english();
     }

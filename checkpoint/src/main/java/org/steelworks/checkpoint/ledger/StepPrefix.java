@@ -1,0 +1,72 @@
+package org.steelworks.checkpoint.ledger;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.Store;
+
+/** The first part of a ledger or metrics file, which ends with the valid line of a step. The run may still append to the file. */
+public final class StepPrefix {
+
+    private final Path file;
+    private final long step;
+    private long chapter = 1;
+    private long chapterOfStep = 1;
+    private boolean endsHere;
+    private long bytes;
+
+    private StepPrefix(Path file, long step) {
+        this.file = file;
+        this.step = step;
+    }
+
+    /** Empty if the file has no line of that step. The prefix of step 0 has no lines. */
+    public static Optional<StepPrefix> of(Path file, long step) throws IOException {
+        StepPrefix prefix = new StepPrefix(file, step);
+        if (step > 0 && Files.exists(file)) {
+            LineScan scan = new LineScan(file.toString(), prefix::line);
+            try (Store.Input in =
+                    new DirectoryStore(file.getParent()).open(file.getFileName().toString())) {
+                scan.read(in);
+            }
+            prefix.bytes = prefix.endsHere ? scan.wholeBytes() : prefix.bytes;
+        }
+        return step == 0 || prefix.bytes > 0 ? Optional.of(prefix) : Optional.empty();
+    }
+
+    private void line(long number, long offset, ObjectNode line) {
+        bytes = endsHere ? offset : bytes;
+        chapter = line.path(JsonLinesFile.CHAPTER).asLong(chapter);
+        endsHere = line.path("step").asLong() == step;
+        chapterOfStep = endsHere ? chapter : chapterOfStep;
+    }
+
+    /** The number of the chapter that computed the step. */
+    public long chapter() {
+        return chapterOfStep;
+    }
+
+    /** Writes the prefix to a new file of the same name in a folder, durably. */
+    public void copyTo(Path folder) throws IOException {
+        try (FileChannel out = FileChannel.open(
+                folder.resolve(file.getFileName()), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            if (bytes > 0) {
+                try (FileChannel in = FileChannel.open(file)) {
+                    for (long done = 0; done < bytes; ) {
+                        long moved = in.transferTo(done, bytes - done, out);
+                        if (moved == 0) {
+                            throw new IOException(file + " became shorter while it was copied: try again");
+                        }
+                        done += moved;
+                    }
+                }
+            }
+            out.force(true);
+        }
+    }
+}

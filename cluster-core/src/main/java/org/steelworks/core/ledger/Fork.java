@@ -1,0 +1,35 @@
+package org.steelworks.core.ledger;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The place where a run left its parent, as its ledger records it.
+ *
+ * @param parent the parent's folder at that time
+ * @param step the last step that both runs share
+ * @param changes the recipe keys that differ after that step
+ */
+public record Fork(String parent, long step, List<Change> changes) {
+
+    /** A recipe key with its value up to the fork's step and after it, both as YAML. */
+    public record Change(String key, String from, String to) {
+
+        @Override
+        public String toString() {
+            return key + " was " + from + ", now " + to;
+        }
+    }
+
+    public Fork {
+        changes = List.copyOf(changes);
+    }
+
+    /** The parent, the step and the changes, for people. */
+    public String sentence() {
+        return "forked from " + parent + " after step " + step
+                + (changes.isEmpty()
+                        ? " without changes"
+                        : changes.stream().map(Change::toString).collect(Collectors.joining("; ", ": ", "")));
+    }
+}

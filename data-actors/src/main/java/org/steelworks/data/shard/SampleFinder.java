@@ -1,0 +1,129 @@
+package org.steelworks.data.shard;
+
+import java.io.IOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.core.ledger.BlockAddress;
+import org.steelworks.core.ledger.BlockTable;
+import org.steelworks.core.ledger.DataLedger;
+import org.steelworks.core.ledger.ShardEntry;
+import org.steelworks.data.growth.Addition;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.order.SampleOrder;
+import org.steelworks.data.shard.format.InvalidShard;
+
+/**
+ * Reads single samples of a run, and opens only the shards that hold them. A shard is checked by its content when it is first used.
+ * Not thread-safe.
+ */
+public final class SampleFinder implements AutoCloseable {
+
+    private final BlockTable table;
+    private final List<ShardEntry> entries;
+    private final SampleOrder order;
+    private final int blockLength;
+    private final List<Path> roots;
+    private final Map<String, String> names = new HashMap<>();
+    private final Map<Integer, MappedShard> open = new HashMap<>();
+    private Map<String, List<Path>> files;
+
+    /**
+     * A sample and where it is.
+     *
+     * @param block its position in the shard, from 0
+     * @param sources the records that it was made of; empty where the shard does not say
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Found(long number, Path shard, long block, int[] numbers, List<SourceFile.Source> sources) {}
+
+    /** @param roots the files and folders of the run's shards, with those that were added */
+    public SampleFinder(DataRecord record, DataLedger ledger, SampleOrder order, int blockLength, List<Path> roots) {
+        this.table = new BlockTable(ledger);
+        this.entries = table.shards();
+        this.order = order;
+        this.blockLength = blockLength;
+        this.roots = List.copyOf(roots);
+        Stream.concat(record.first().stream(), record.additions().stream().map(Addition::shards))
+                .flatMap(List::stream)
+                .forEach(shard -> names.put(shard.entry().sha256(), shard.name()));
+    }
+
+    /** The number of a sample's block among all blocks of the run. */
+    public long blockOf(long sample) {
+        return order.blockOf(sample);
+    }
+
+    /** @throws InvalidShard where its shard is gone or was changed */
+    public Found find(long sample) throws IOException {
+        long block = order.blockOf(sample);
+        BlockAddress address = table.locate(block);
+        MappedShard shard = shard(address);
+        return new Found(
+                sample,
+                shard.file(),
+                address.block(),
+                read(block).orElseThrow(),
+                SourceFile.sources(shard, address.block()));
+    }
+
+    /** The numbers of a block; empty where the run has no such block. Blocks are numbered in the order of packing. */
+    public Optional<int[]> read(long block) throws IOException {
+        if (block < 0 || block >= table.blocks()) {
+            return Optional.empty();
+        }
+        BlockAddress address = table.locate(block);
+        int[] numbers = new int[blockLength];
+        shard(address).read(address.block(), numbers, 0);
+        return Optional.of(numbers);
+    }
+
+    private MappedShard shard(BlockAddress address) throws IOException {
+        if (!open.containsKey(address.shard())) {
+            open.put(
+                    address.shard(),
+                    MappedShard.open(file(entries.get(address.shard()).sha256()), blockLength));
+        }
+        return open.get(address.shard());
+    }
+
+    private Path file(String sha256) throws IOException {
+        String name = names.get(sha256);
+        List<Path> candidates = files().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of());
+        for (Path file : candidates) {
+            if (FileDigest.sha256(file).equals(sha256)) {
+                return file;
+            }
+        }
+        throw new InvalidShard("the shard " + name + (candidates.isEmpty() ? " is no longer in " : " was changed in ")
+                + roots + ": restore the file with sha256 " + sha256);
+    }
+
+    /** By file name. */
+    private Map<String, List<Path>> files() throws IOException {
+        if (files == null) {
+            files = new HashMap<>();
+            for (Path root : roots) {
+                if (Files.exists(root)) {
+                    try (Stream<Path> all = Files.walk(root, 2, FileVisitOption.FOLLOW_LINKS)) {
+                        all.filter(Files::isRegularFile).forEach(file -> files.computeIfAbsent(
+                                        file.getFileName().toString(), name -> new ArrayList<>())
+                                .add(file));
+                    }
+                }
+            }
+        }
+        return files;
+    }
+
+    @Override
+    public void close() {
+        open.values().forEach(MappedShard::close);
+    }
+}

@@ -1,0 +1,61 @@
+package org.steelworks.ops.cli.console;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.stream.Stream;
+import org.steelworks.ops.jobs.curves.LineChart;
+
+/** Curves in one chart for a terminal. Each curve is drawn with its letter, and a cell that several share has a dot. */
+public final class TextChart {
+
+    private static final int ROWS = 14;
+    private static final int COLUMNS = 64;
+
+    private TextChart() {}
+
+    /** The letter of a curve. */
+    public static char letter(int curve) {
+        return (char) ('A' + curve);
+    }
+
+    /** The lines of the chart; none where no value is finite. */
+    public static List<String> lines(List<LineChart.Curve> curves) {
+        List<LineChart.Point> all = curves.stream().flatMap(TextChart::finite).toList();
+        if (all.isEmpty()) {
+            return List.of();
+        }
+        LongSummaryStatistics steps =
+                all.stream().mapToLong(LineChart.Point::step).summaryStatistics();
+        DoubleSummaryStatistics values =
+                all.stream().mapToDouble(LineChart.Point::value).summaryStatistics();
+        double span = Math.max(values.getMax() - values.getMin(), Double.MIN_NORMAL);
+        long width = Math.max(1, steps.getMax() - steps.getMin());
+        char[][] cells = new char[ROWS][COLUMNS];
+        Arrays.stream(cells).forEach(row -> Arrays.fill(row, ' '));
+        for (int i = 0; i < curves.size(); i++) {
+            char letter = letter(i);
+            finite(curves.get(i)).forEach(point -> {
+                char[] row = cells[(int) Math.round((values.getMax() - point.value()) / span * (ROWS - 1))];
+                int column = (int) ((point.step() - steps.getMin()) * (COLUMNS - 1) / width);
+                row[column] = row[column] == ' ' || row[column] == letter ? letter : '·';
+            });
+        }
+        List<String> lines = new ArrayList<>();
+        for (int row = 0; row < ROWS; row++) {
+            double value = values.getMax() - span * row / (ROWS - 1);
+            lines.add(String.format(Locale.ROOT, "%10.4g │%s", value, new String(cells[row]))
+                    .stripTrailing());
+        }
+        lines.add(" ".repeat(11) + "└" + "─".repeat(COLUMNS));
+        lines.add(String.format(Locale.ROOT, "%10s  %-32d%32d", "step", steps.getMin(), steps.getMax()));
+        return lines;
+    }
+
+    private static Stream<LineChart.Point> finite(LineChart.Curve curve) {
+        return curve.points().stream().filter(point -> Double.isFinite(point.value()));
+    }
+}

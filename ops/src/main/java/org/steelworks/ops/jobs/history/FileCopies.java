@@ -1,0 +1,51 @@
+package org.steelworks.ops.jobs.history;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import org.steelworks.core.io.Disk;
+
+/** Gives a run its own copies of another run's files. A copy is durable, and outlives the deletion of the original. */
+final class FileCopies {
+
+    private FileCopies() {}
+
+    /** Copies files that are never written again. A hard link does that at no cost, where the file system allows one. */
+    static void link(Path from, Path to) throws IOException {
+        tree(from, to, file -> true, true);
+    }
+
+    /** Copies the files of a model folder, without weights in other formats. Its owner may overwrite them, unless it is a hub's. */
+    static void model(Path from, Path to, boolean immutable) throws IOException {
+        tree(
+                from,
+                to,
+                file -> file.getFileName().toString().matches(".*\\.(safetensors|json|txt|jinja|model)"),
+                immutable);
+    }
+
+    private static void tree(Path from, Path to, Predicate<Path> wanted, boolean links) throws IOException {
+        Files.createDirectories(to);
+        for (Path entry : Disk.list(from, wanted)) {
+            Path copy = to.resolve(entry.getFileName().toString());
+            if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                tree(entry, copy, wanted, links);
+            } else if (!links || !linked(entry.toRealPath(), copy)) {
+                Disk.sync(Files.copy(entry, copy));
+            }
+        }
+        Disk.sync(to);
+    }
+
+    private static boolean linked(Path file, Path link) {
+        try {
+            Files.createLink(link, file);
+            return true;
+        } catch (IOException | UnsupportedOperationException otherFileSystem) {
+            // the copy that follows reports any other cause
+            return false;
+        }
+    }
+}

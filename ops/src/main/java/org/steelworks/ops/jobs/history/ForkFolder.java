@@ -1,0 +1,194 @@
+package org.steelworks.ops.jobs.history;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.ledger.StepPrefix;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.ops.jobs.data.RunData;
+import org.steelworks.ops.jobs.files.RunDataFile;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.verify.RecordedRun;
+import org.steelworks.ops.jobs.verify.Replay;
+import org.steelworks.ops.jobs.verify.StepReplay;
+
+/**
+ * Makes the folder of a fork look like that of a run which was stopped after the fork's step. The ledger arrives last, so a folder
+ * without one is made again. The parent is only read.
+ */
+final class ForkFolder {
+
+    /** Exists while the folder is being made. */
+    private static final String UNFINISHED = "fork.tmp";
+
+    private static final String METRICS = "metrics.jsonl";
+    private static final String CONFIG = "model.json";
+
+    private final RecordedRun parent;
+    private final Recipe recipe;
+    private final ForkSpec fork;
+    private final Path dir;
+    private final Path checkpoints;
+
+    ForkFolder(RecordedRun parent, Recipe recipe, Path dir) {
+        this.parent = parent;
+        this.recipe = recipe;
+        this.fork = recipe.spec().fork();
+        this.dir = dir;
+        this.checkpoints = RunFolder.checkpoints(dir, recipe.spec().checkpoint());
+    }
+
+    void make(Replay.Listener listener) throws IOException {
+        Fork recorded = ForkChanges.of(parent, recipe);
+        StepReplay replay = StepReplay.after(parent, fork.step());
+        Path unfinished = dir.resolve(UNFINISHED);
+        boolean isNew = !Files.exists(dir);
+        if (Files.exists(unfinished)) {
+            clear();
+        } else {
+            requireFree();
+        }
+        Files.createDirectories(unfinished);
+        try {
+            write(recorded, replay, unfinished, listener);
+        } catch (IOException | RuntimeException e) {
+            clear();
+            if (isNew) {
+                Disk.delete(dir);
+            }
+            throw e;
+        }
+        Files.move(
+                unfinished.resolve(StepLedgerFile.FILE),
+                dir.resolve(StepLedgerFile.FILE),
+                StandardCopyOption.ATOMIC_MOVE);
+        Disk.sync(dir);
+        Disk.delete(unfinished);
+    }
+
+    private List<Path> files() {
+        Stream<Path> own = Stream.of(
+                        METRICS,
+                        CONFIG,
+                        RunFolder.RECIPE,
+                        RunDataFile.FILE,
+                        RunTokenizer.FOLDER,
+                        TuningRun.FOLDER,
+                        AdaptedModel.START)
+                .map(dir::resolve);
+        Stream<Path> state = Stream.of(
+                        CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
+                .map(checkpoints::resolve);
+        return Stream.concat(own, state).toList();
+    }
+
+    private void requireFree() throws IOException {
+        for (Path place : List.of(dir, checkpoints)) {
+            Path real = real(place);
+            if (real.startsWith(real(parent.dir())) || real.startsWith(real(parent.checkpoints()))) {
+                throw new IllegalArgumentException(
+                        place + " is inside the parent's files, which a fork never changes: choose another folder");
+            }
+        }
+        List<Path> taken =
+                new ArrayList<>(files().stream().filter(Files::exists).toList());
+        if (Files.isDirectory(checkpoints)) {
+            taken.addAll(Disk.list(checkpoints));
+        }
+        if (!taken.isEmpty()) {
+            throw new FileAlreadyExistsException(taken.get(0) + ": is in the way of the fork; choose a new folder");
+        }
+    }
+
+    /** With the links of its existing part resolved. */
+    private static Path real(Path path) throws IOException {
+        return Files.exists(path) ? path.toRealPath() : real(path.getParent()).resolve(path.getFileName());
+    }
+
+    private void clear() throws IOException {
+        for (Path file : files()) {
+            Disk.delete(file);
+        }
+        Disk.delete(dir.resolve(UNFINISHED));
+    }
+
+    private void write(Fork recorded, StepReplay replay, Path unfinished, Replay.Listener listener) throws IOException {
+        StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
+        StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
+        if (metrics.chapter() != ledger.chapter()) {
+            throw StepFiles.notWritten(parent, METRICS, fork.step());
+        }
+        if (replay.kept().isPresent() && parent.spec().kind().tunes()) {
+            // a replay checks this itself; of pretraining, the start matters only as the base of an adapter
+            try (RunData data = RunData.open(parent.spec(), parent.dir())) {
+                StepReplay.requireSameStart(parent, data);
+            }
+        }
+        Fingerprint fingerprint = fork.step() == 0
+                ? replay.replay(listener, Replay::fingerprint)
+                : StepFiles.writeCheckpoint(replay, checkpoints, listener);
+        RunDataFile.write(dir, ForkChanges.data(parent, fork));
+        String text = RunRecipes.reader()
+                .read(recipe.resolvedYaml(), RunFolder.RECIPE, dir, new Overrides(copyInputs(), Map.of()))
+                .resolvedYaml();
+        new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text.getBytes(StandardCharsets.UTF_8));
+        metrics.copyTo(dir);
+        ledger.copyTo(unfinished);
+        try (StepLedgerFile file = StepLedgerFile.open(new DirectoryStore(unfinished), "")) {
+            file.fork(recorded, fingerprint);
+        }
+        listener.note(recorded.sentence());
+    }
+
+    /** Copies the model's configuration, starting weights, tokenizer and example rows. Returns the options that name the copies. */
+    private List<String> copyInputs() throws IOException {
+        List<String> options = new ArrayList<>();
+        ModelSource model = parent.spec().model();
+        StepFiles.copyTokenizer(parent, dir);
+        if (model.tokenizer() != null) {
+            options.add(option("model.tokenizer", RunTokenizer.FOLDER));
+        }
+        if (model.init() != null) {
+            Path start = Path.of(model.init());
+            boolean immutable =
+                    start.startsWith(parent.dir()) || HubName.ofSnapshot(start).isPresent();
+            FileCopies.model(start, dir.resolve(AdaptedModel.START), immutable);
+            options.add(option("model.init", AdaptedModel.START));
+        }
+        if (parent.spec().kind().tunes()) {
+            FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
+            TuningRun.adopt(dir);
+        } else {
+            Disk.sync(Files.copy(Path.of(model.config()), dir.resolve(CONFIG)));
+            options.add(option("model.config", CONFIG));
+        }
+        return options;
+    }
+
+    private String option(String key, String name) {
+        return key + "=" + TextNode.valueOf(dir.resolve(name).toString());
+    }
+}

@@ -1,0 +1,94 @@
+package org.steelworks.ops.jobs.history;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.finetune.TuningStart;
+import org.steelworks.ops.jobs.verify.RecordedRun;
+import org.steelworks.ops.jobs.verify.Replay;
+import org.steelworks.ops.jobs.verify.StepReplay;
+
+/**
+ * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code model.init: RUN@STEP}. Blocks on the
+ * disk, and for as long as a replay takes. Each method may be repeated after a crash.
+ */
+public final class RunOrigin {
+
+    private RunOrigin() {}
+
+    /**
+     * Does nothing for other recipes, and for a run that has begun.
+     *
+     * @param dir the run's folder, absolute
+     * @param confined whether a reward program runs without the node's tokens
+     */
+    public static void prepare(Recipe recipe, Path dir, boolean confined, Replay.Listener listener) throws IOException {
+        if (Files.exists(dir.resolve(StepLedgerFile.FILE))) {
+            return;
+        }
+        RunSpec spec = recipe.spec();
+        if (spec.fork() != null) {
+            try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
+                new ForkFolder(parent, recipe, dir).make(listener);
+            }
+            return;
+        }
+        Optional<StepName> init =
+                Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(StepName::of);
+        Path state = dir.resolve(TuningStart.STEP);
+        if (init.isPresent() && !TuningStart.isCopied(dir) && !Files.exists(state)) {
+            Path unfinished = dir.resolve(TuningStart.STEP + ".tmp");
+            Disk.delete(unfinished);
+            try (RecordedRun run = RecordedRun.open(init.get().run(), null, confined)) {
+                long step = init.get().step();
+                StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
+            }
+            Files.move(unfinished, state, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    /**
+     * Makes the checkpoint that a fork starts from its own. The fork's recipe digest covers its data, so it is known only once a node
+     * has opened them.
+     */
+    public static void adopt(RunFolder folder) throws IOException {
+        long step = folder.retention().forkStep();
+        if (step == 0 || FolderRecipe.digest(folder.dir()) != null) {
+            return;
+        }
+        DirectoryStore store = new DirectoryStore(folder.checkpoints());
+        Manifest manifest = new CheckpointCatalog(store).open(step).manifest();
+        CheckpointFacts old = manifest.facts();
+        if (old.base() != null && !old.base().digest().equals(folder.base().digest())) {
+            throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
+                    + folder.base().folder() + ": restore the parent's model.init, and fork it again");
+        }
+        CheckpointFacts own = new CheckpointFacts(
+                folder.recipeDigest(),
+                old.fingerprint(),
+                step,
+                old.appliedSteps(),
+                old.dataLedger(),
+                old.nextSample(),
+                folder.model(),
+                folder.tokenizerDigest(),
+                folder.base());
+        new AtomicPublish(store)
+                .file(old.folder(), Manifest.FILE, ManifestText.write(Manifest.of(own, manifest.buckets())));
+    }
+}

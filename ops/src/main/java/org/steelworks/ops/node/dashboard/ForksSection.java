@@ -1,0 +1,115 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.Comparator;
+import java.util.List;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.curves.LineChart;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+
+/** The forks of a run as a tree, and the forms to fork it and to compare it. */
+record ForksSection(Html html, Words words) {
+
+    /** Jobs in the list to choose from. */
+    private static final int CHOICES = 100;
+
+    void of(JobView job, ForkTree family, ClusterSnapshot snapshot) {
+        new Sections(html, words).open("forks", words.say("forks.title"));
+        if (!family.children().isEmpty() || family.step() != null) {
+            tree(job, family);
+        }
+        html.close("section");
+        fork(job);
+        compare(job, snapshot);
+    }
+
+    /** @param current is marked */
+    void tree(JobView current, ForkTree family) {
+        html.open("div", "class", "panel tree").open("ul");
+        node(current, family);
+        html.close("ul");
+        List<JobView> others = family.jobs()
+                .filter(job -> !job.id().equals(current.id()))
+                .limit(LineChart.MAX_CURVES - 1)
+                .toList();
+        if (!others.isEmpty()) {
+            html.element(
+                    "a", words.say("forks.compare_all"), "href", RunsPage.path(current, others), "class", "button");
+        }
+        html.close("div");
+    }
+
+    private void node(JobView current, ForkTree tree) {
+        JobView job = tree.job();
+        html.open("li", "data-row", job.id().value()).open("div");
+        html.element(
+                "a",
+                RunsPage.label(job),
+                "href",
+                "/ui/runs/" + job.id(),
+                "aria-current",
+                job.id().equals(current.id()) ? "page" : null);
+        html.piece(words.badge(job.state()));
+        String from = tree.step() == null ? "" : words.say("forks.from", Words.count(tree.step())) + " · ";
+        html.element("span", from + words.say("forks.now", Words.count(job.step())), "class", "note");
+        html.close("div");
+        if (!tree.children().isEmpty()) {
+            html.open("ul");
+            tree.children().forEach(child -> node(current, child));
+            html.close("ul");
+        }
+        html.close("li");
+    }
+
+    private void fork(JobView job) {
+        html.open("p", "id", "fork", "class", "filter").open("span", "class", "action");
+        html.open("label").text(words.say("forks.at") + " ");
+        html.open("input", "type", "number", "name", "at", "min", "0", "required", "")
+                .close("label");
+        html.open("label").text(words.say("forks.set") + " ");
+        html.open("input", "type", "text", "name", "set", "class", "wide", "placeholder", "train.optimizer.lr=1e-4");
+        html.close("label").open("label").text(words.say("forks.skip") + " ");
+        html.open("input", "type", "text", "name", "skip", "pattern", "[0-9, ]*")
+                .close("label");
+        html.element(
+                "button",
+                words.say("forks.go"),
+                "type",
+                "button",
+                "data-method",
+                "POST",
+                "data-call",
+                "/api/v1/jobs/" + job.id() + "/fork",
+                "data-fork",
+                "");
+        html.element("span", "", "class", "answer", "role", "status")
+                .close("span")
+                .close("p");
+    }
+
+    private void compare(JobView job, ClusterSnapshot snapshot) {
+        List<JobView> others = snapshot.jobs().stream()
+                .filter(other -> other.trains() && !other.id().equals(job.id()))
+                .sorted(Comparator.comparingLong(JobView::submittedMs).reversed())
+                .limit(CHOICES)
+                .toList();
+        if (others.isEmpty()) {
+            return;
+        }
+        html.open(
+                "form",
+                "id",
+                "compare",
+                "class",
+                "filter",
+                "action",
+                "/ui/runs/" + job.id() + "/compare",
+                "method",
+                "get");
+        html.open("label").text(words.say("runs.with") + " ").open("select", "name", RunsPage.WITH);
+        others.forEach(other -> html.element(
+                "option", RunsPage.label(other), "value", other.id().value()));
+        html.close("select").close("label");
+        html.element("button", words.say("compare.go"), "type", "submit").close("form");
+    }
+}

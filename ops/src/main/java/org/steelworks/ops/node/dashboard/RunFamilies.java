@@ -1,0 +1,75 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.io.RecentMap;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.history.RunComparison;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+
+/** What pages show of related runs, kept between their frequent refreshes. Thread-safe; blocks on the disk. */
+final class RunFamilies {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunFamilies.class);
+    private static final int KEPT_JOBS = 10_000;
+    private static final int KEPT_COMPARISONS = 16;
+
+    /** A comparison reads whole ledgers, so it is repeated only after this many times its own duration. */
+    private static final int REST = 20;
+
+    private record Compared(RunComparison comparison, long validUntilNs) {}
+
+    private final Map<JobId, Optional<ForkSpec>> forks = new RecentMap<>(KEPT_JOBS);
+    private final Map<List<Path>, Compared> comparisons = new RecentMap<>(KEPT_COMPARISONS);
+
+    ForkTree tree(JobView job, ClusterSnapshot snapshot) {
+        return ForkTree.of(job, snapshot.jobs(), this::fork);
+    }
+
+    private ForkSpec fork(JobView job) {
+        synchronized (forks) {
+            if (!forks.containsKey(job.id())) {
+                try {
+                    Path dir = Path.of(job.dir());
+                    String text = FolderRecipe.recorded(dir);
+                    if (text.isEmpty()) {
+                        return null;
+                    }
+                    forks.put(job.id(), Optional.ofNullable(RecipeReader.fork(text, RunFolder.RECIPE, dir)));
+                } catch (IOException | RecipeException e) {
+                    LOG.warn(
+                            "Job {} is not shown as a fork, because its recipe cannot be read: {}",
+                            job.id(),
+                            e.toString());
+                    forks.put(job.id(), Optional.empty());
+                }
+            }
+            return forks.get(job.id()).orElse(null);
+        }
+    }
+
+    RunComparison compare(List<JobView> jobs) throws IOException {
+        List<Path> runs = jobs.stream().map(job -> Path.of(job.dir())).toList();
+        synchronized (comparisons) {
+            Compared known = comparisons.get(runs);
+            long beganNs = System.nanoTime();
+            if (known == null || beganNs - known.validUntilNs() > 0) {
+                RunComparison comparison = RunComparison.of(runs);
+                known = new Compared(comparison, System.nanoTime() + REST * (System.nanoTime() - beganNs));
+                comparisons.put(runs, known);
+            }
+            return known.comparison();
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.curves.LineChart;
+import org.steelworks.ops.jobs.curves.Metric;
+import org.steelworks.ops.jobs.curves.StepMetrics;
+import org.steelworks.ops.jobs.history.RunComparison;
+
+/** Training runs side by side: their curves in one chart, where their ledgers differ, and the recipe keys that differ. */
+record RunsPage(Html html, Words words, List<JobView> jobs) {
+
+    /** The query parameter with the IDs of the other jobs, separated by commas. */
+    static final String WITH = "with";
+
+    private static final Map<Metric, String> TITLES = new EnumMap<>(Map.of(
+            Metric.LOSS, "chart.loss",
+            Metric.VALIDATION_LOSS, "chart.validation",
+            Metric.GRAD_NORM, "chart.grad_norm",
+            Metric.LR, "chart.lr"));
+
+    static String path(JobView job, List<JobView> others) {
+        return "/ui/runs/" + job.id() + "/compare?" + WITH + "="
+                + others.stream().map(other -> other.id().value()).collect(Collectors.joining(","));
+    }
+
+    static String label(JobView job) {
+        return job.name().equals(job.id().value()) ? job.name() : job.id() + " · " + job.name();
+    }
+
+    /** @param points of each job */
+    static String render(
+            Language language,
+            List<JobView> jobs,
+            List<List<StepMetrics>> points,
+            RunComparison comparison,
+            ForkTree family) {
+        Words words = new Words(language);
+        String title = words.say("runs.title");
+        return new Frame(language, path(jobs.get(0), jobs.subList(1, jobs.size()))).live(title, html -> {
+            RunsPage page = new RunsPage(html, words, jobs);
+            html.element("h1", title);
+            page.legend(comparison);
+            page.charts(points);
+            page.keys(comparison);
+            if (!family.children().isEmpty()) {
+                new Sections(html, words).open("forks", words.say("forks.title"));
+                new ForksSection(html, words).tree(jobs.get(0), family);
+                html.close("section");
+            }
+        });
+    }
+
+    private void legend(RunComparison comparison) {
+        html.open("section", "id", "legend", "data-section", "").open("ul", "class", "panel legend");
+        for (int i = 0; i < jobs.size(); i++) {
+            html.open("li").element("span", "", "class", "swatch series-" + i, "aria-hidden", "true");
+            html.element(
+                    "a", label(jobs.get(i)), "href", "/ui/runs/" + jobs.get(i).id());
+            if (i > 0) {
+                RunComparison.Ledgers ledgers = comparison.ledgers().get(i - 1);
+                String first = jobs.get(0).id().value();
+                html.element(
+                        "span",
+                        ledgers.parted()
+                                ? words.say("runs.parted", first, Words.count(ledgers.shared() + 1))
+                                : words.say("runs.equal", first, Words.count(ledgers.shared())),
+                        "class",
+                        "note");
+            }
+            html.close("li");
+        }
+        html.close("ul").close("section");
+    }
+
+    private void charts(List<List<StepMetrics>> points) {
+        html.open("div", "class", "charts");
+        TITLES.forEach((metric, key) -> {
+            List<LineChart.Curve> curves = IntStream.range(0, jobs.size())
+                    .mapToObj(i -> metric.curve(label(jobs.get(i)), points.get(i)))
+                    .toList();
+            if (curves.stream().anyMatch(curve -> !curve.points().isEmpty())) {
+                html.open("section", "id", "chart-" + metric.key(), "data-section", "", "class", "panel");
+                html.element("h2", words.say(key)).open("figure");
+                html.piece(new LineChart(words.say(key), curves, List.of()).svg());
+                html.close("figure").close("section");
+            }
+        });
+        html.close("div");
+    }
+
+    private void keys(RunComparison comparison) {
+        new Sections(html, words).open("keys", words.say("runs.keys"));
+        List<String> headings = new ArrayList<>(List.of(words.say("runs.key")));
+        jobs.forEach(job -> headings.add(job.id().value()));
+        Table table = new Table(html, words.say("runs.keys"), headings, words.say("runs.keys.none")).labelled();
+        comparison
+                .keys()
+                .forEach((key, values) -> table.row(
+                        key,
+                        Stream.concat(
+                                        Stream.of(key),
+                                        values.stream().map(value -> Objects.requireNonNullElse(value, "–")))
+                                .map(text -> new Html().element("code", text).toString())
+                                .toArray(String[]::new)));
+        table.end();
+        html.close("section");
+    }
+}

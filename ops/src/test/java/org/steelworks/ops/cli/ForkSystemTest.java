@@ -1,0 +1,200 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.io.Disk;
+import org.steelworks.ops.node.process.WorkerProcesses;
+
+/** A fork without changes is its parent, for every kind of training, any workers and any kills. */
+@Timeout(900)
+class ForkSystemTest {
+
+    private static final int FORK_STEP = 6;
+
+    @TempDir
+    private Path folder;
+
+    private Path recipe(String kind, boolean lora, int steps) throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        StringBuilder rows = new StringBuilder();
+        for (int i = 0; i < 60; i++) {
+            String question = i % 7 + "+" + i % 5;
+            int sum = i % 7 + i % 5;
+            rows.append(
+                    switch (kind) {
+                        case "pretrain" -> "{\"text\": \"%s makes %d, and %d is next.\"}\n".formatted(question, sum, i);
+                        case "sft" ->
+                            "{\"instruction\": \"%s\", \"output\": \"%d%s\"}\n"
+                                    .formatted(question, sum, "!".repeat(i % 9));
+                        case "dpo" ->
+                            "{\"prompt\": \"%s\", \"chosen\": \"%d\", \"rejected\": \"no\"}\n".formatted(question, sum);
+                        default -> "{\"prompt\": \"%s\", \"answer\": \"%d\"}\n".formatted(question, sum);
+                    });
+        }
+        Files.writeString(folder.resolve("rows.jsonl"), rows);
+        String rest = "model: {init: model}\ndata: {train: [{path: rows.jsonl}]}";
+        if (kind.equals("pretrain")) {
+            Steel.ok(
+                    "pack",
+                    "--in",
+                    folder.resolve("rows.jsonl"),
+                    "--tokenizer",
+                    folder.resolve("model"),
+                    "--block",
+                    17,
+                    "--out",
+                    folder.resolve("shards"));
+            rest =
+                    "model: {config: model/config.json, init: model, tokenizer: model}\ndata: {train: [{path: shards}], sequence_length: 16}";
+        } else if (kind.equals("grpo")) {
+            rest += "\ngrpo: {completions: 3, prompt_tokens: 120, new_tokens: 6}";
+        }
+        return Files.writeString(
+                folder.resolve("recipe.yaml"),
+                """
+                kind: %s
+                %s
+                lora: {rank: %d}
+                train:
+                  steps: %d
+                  global_batch: 6
+                  micro_batch: 2
+                  precision: fp32
+                  optimizer: {lr: 1.0e-3}
+                  schedule: {warmup_steps: 2}
+                checkpoint: {every_steps: 4, keep: 1, keep_every: 4}
+                """
+                        .formatted(kind, rest, lora ? 4 : 0, steps));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pretrain, false", "sft, true", "dpo, false", "grpo, false"})
+    void aForkWithoutChangesEndsWithItsParentsHash(String kind, boolean lora) throws Exception {
+        Path parent = folder.resolve("parent");
+        Path fork = folder.resolve("fork");
+        Steel.ok("train", recipe(kind, lora, 10), "--dir", parent, "--workers", 1);
+        Map<Path, String> before = Steel.contents(parent);
+        String hash = Steel.hash(parent);
+        String replayed = Steel.hash(parent + "@" + FORK_STEP);
+
+        Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", fork, "--workers", 2);
+
+        assertThat(Steel.contents(parent)).isEqualTo(before);
+        for (String gone : List.of("parent", "model", "rows.jsonl")) {
+            Disk.delete(folder.resolve(gone));
+        }
+        assertThat(Steel.hash(fork)).isEqualTo(hash);
+        assertThat(Steel.hash(fork + "@" + FORK_STEP)).isEqualTo(replayed);
+        assertThat(Steel.ok("ledger", "verify", fork)).contains("steps 1 to 10 repeat the ledger");
+        JsonNode samples = Steel.json("blame", fork, "--step", 8, "--json").path("samples");
+        assertThat(samples.findValuesAsText("sample")).containsExactlyInAnyOrder("42", "43", "44", "45", "46", "47");
+        assertThat(samples.findValuesAsText("file")).containsOnly("rows.jsonl");
+        if (!kind.equals("pretrain")) {
+            int row = samples.at("/0/sources/0/record").asInt() - 1;
+            assertThat(samples.at("/0/text").asText()).contains(row % 7 + "+" + row % 5);
+        }
+        Steel.ok("export", fork + "@3", "--out", folder.resolve("early"));
+        assertThat(Steel.ok("generate", "--model", fork + "@7", "--prompt", "1+", "--max-new-tokens", 2))
+                .isNotEmpty();
+    }
+
+    /** Step 7 loses one sample and a whole micro-batch, and step 8 all of its samples. */
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"sft, true", "dpo, false", "grpo, true"})
+    void skippedSamplesAddNothingWithAnyWorkers(String kind, boolean lora) throws Exception {
+        Path parent = folder.resolve("parent");
+        Path recipe = recipe(kind, lora, 10);
+        Steel.ok("train", recipe, "--dir", parent, "--workers", 1);
+        String skip = "36,38,39,42,43,44,45,46,47";
+
+        Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", folder.resolve("fork"), "--workers", 3, "--skip", skip);
+        Steel.ok(
+                "train",
+                recipe,
+                "--dir",
+                folder.resolve("direct"),
+                "--workers",
+                1,
+                "--set",
+                "train.skip_samples=[" + skip + "]");
+
+        assertThat(Steel.hash(folder.resolve("fork")))
+                .isEqualTo(Steel.hash(folder.resolve("direct")))
+                .isNotEqualTo(Steel.hash(parent));
+        assertThat(Steel.metric(folder.resolve("fork"), 8, "loss")).isZero();
+        assertThat(Steel.metric(folder.resolve("fork"), 8, "grad_norm")).isZero();
+        Steel.ok("continue", folder.resolve("fork"), "--steps", "+2", "--rate-zero", "--workers", 1);
+        assertThat(Steel.ok("ledger", "verify", folder.resolve("fork"))).contains("steps 1 to 12 repeat the ledger");
+    }
+
+    /** The parent has one worker. The fork starts with two, loses one, is killed, and ends with three. */
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"pretrain, false, 400", "pretrain, true, 400", "sft, true, 300", "dpo, true, 200", "grpo, true, 80"})
+    void killsDoNotChangeIt(String kind, boolean lora, int steps) throws Exception {
+        Path parent = folder.resolve("parent");
+        TrainedRun fork = new TrainedRun(folder.resolve("fork"));
+        Steel.ok("train", recipe(kind, lora, steps), "--dir", parent, "--workers", 1);
+        List<Object> command = List.of("fork", parent, "--at", FORK_STEP, "--dir", fork.dir(), "--resume", "--workers");
+
+        Process replaying = start(command, 2);
+        killAt(replaying, () -> Files.exists(fork.dir().resolve("fork.tmp")));
+        Process training = start(command, 2);
+        try {
+            await(() -> fork.steps() >= steps / 5);
+            training.children()
+                    .filter(WorkerProcesses::isOne)
+                    .findFirst()
+                    .orElseThrow()
+                    .destroyForcibly();
+        } finally {
+            killAt(training, () -> fork.steps() >= steps / 2);
+        }
+        assertThat(fork.steps()).isLessThan(steps);
+        Steel.ok(Stream.concat(command.stream(), Stream.of(3)).toArray());
+
+        assertThat(Steel.hash(fork.dir())).isEqualTo(Steel.hash(parent));
+        assertThat(Steel.json("compare", parent, fork.dir(), "--json")
+                        .at("/ledgers/0/equal_through")
+                        .asInt())
+                .isEqualTo(steps);
+    }
+
+    private Process start(List<Object> command, int workers) throws IOException {
+        return SteelProcess.start(
+                folder.resolve("killed.log"),
+                List.of("-XX:+UseSerialGC", "-Xmx512m"),
+                Stream.concat(command.stream(), Stream.of(workers)).toList());
+    }
+
+    private static void killAt(Process node, Callable<Boolean> moment) throws InterruptedException {
+        try {
+            await(moment);
+        } finally {
+            SteelProcess.kill(node);
+        }
+    }
+
+    private static void await(Callable<Boolean> condition) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(200))
+                .pollInterval(Duration.ofMillis(20))
+                .until(condition);
+    }
+}

@@ -1,0 +1,62 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.steelworks.data.shard.FileDigest;
+
+/** Commands in this process, and what they leave in a run's folder. */
+final class Steel {
+
+    static final ObjectMapper JSON = new ObjectMapper();
+
+    private Steel() {}
+
+    /** The output of a command that must succeed. */
+    static String ok(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+
+    /** The message of a command that must be refused. */
+    static String refused(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isNotZero();
+        assertThat(run.err()).doesNotContain("Exception", "unexpected error");
+        return run.err();
+    }
+
+    static JsonNode json(Object... arguments) throws IOException {
+        return JSON.readTree(ok(arguments));
+    }
+
+    static String hash(Object run) {
+        return ok("checkpoint", "hash", run).strip().split("\\s+", -1)[0];
+    }
+
+    /** A field of a step's metrics. */
+    static double metric(Path run, int step, String field) throws IOException {
+        return JSON.readTree(Files.readAllLines(run.resolve("metrics.jsonl")).get(step - 1))
+                .path(field)
+                .asDouble(Double.NaN);
+    }
+
+    /** The digest of every file in a folder. */
+    static Map<Path, String> contents(Path folder) throws IOException {
+        Map<Path, String> contents = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                contents.put(file, FileDigest.sha256(file));
+            }
+        }
+        return contents;
+    }
+}
