@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
@@ -111,6 +112,33 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
      */
     public MicroBatch padded(int... ends) {
         return new MicroBatch(ids, targets, batch, length, RowLayout.padded(length, ends), group);
+    }
+
+    /** The same examples as one row without padding. Each still attends to itself alone. */
+    public MicroBatch joined() {
+        int[] kept = IntStream.range(0, positions())
+                .filter(at -> at % length < layout.rows().get(at / length).end())
+                .toArray();
+        if (kept.length == 0 || kept.length == positions()) {
+            return this;
+        }
+        IntStream.Builder firsts = IntStream.builder();
+        int start = 0;
+        for (RowLayout.Row row : layout.rows()) {
+            for (int first : row.firsts()) {
+                if (first < row.end()) {
+                    firsts.add(start + first);
+                }
+            }
+            start += row.end();
+        }
+        MicroBatch row = of(
+                Arrays.stream(kept).mapToLong(this::id).toArray(),
+                Arrays.stream(kept).mapToLong(this::target).toArray(),
+                1);
+        RowLayout one = new RowLayout(
+                kept.length, List.of(new RowLayout.Row(firsts.build().toArray(), kept.length)));
+        return new MicroBatch(row.ids, row.targets, 1, kept.length, one, 0);
     }
 
     /** The same rows as groups of answers to one prompt each. Passes with a {@code TokenObjective} compute that prompt once. */

@@ -25,6 +25,10 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         MicroBatch rows = examples
                 ? MicroBatch.ofRows(samples, batch)
                 : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
+        // runs without an adapter keep the padding, on which the bits of their stored steps depend
+        if (examples && setup.model().hasLora() && !decoder.mixesPositions()) {
+            rows = rows.joined();
+        }
         MicroBatchLoss found = decoder.forwardBackward(
                 rows, weights, loss, target, setup.train().recomputeLayers(), listener, cancelled);
         return examples ? found.with(new double[] {found.targets()}) : found;
