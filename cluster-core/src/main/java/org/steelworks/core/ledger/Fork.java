@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
  *
  * @param parent the parent's folder at that time
  * @param step the last step that both runs share
- * @param changes the recipe keys that differ after that step
+ * @param changes the recipe keys that differ after that step, and unchanged ones that they depend on
  */
 public record Fork(String parent, long step, List<Change> changes) {
 
@@ -30,6 +30,9 @@ public record Fork(String parent, long step, List<Change> changes) {
         return "forked from " + parent + " after step " + step
                 + (changes.isEmpty()
                         ? " without changes"
-                        : changes.stream().map(Change::toString).collect(Collectors.joining("; ", ": ", "")));
+                        : changes.stream()
+                                .filter(change -> !change.from().equals(change.to()))
+                                .map(Change::toString)
+                                .collect(Collectors.joining("; ", ": ", "")));
     }
 }

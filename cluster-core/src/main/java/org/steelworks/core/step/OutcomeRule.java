@@ -62,7 +62,7 @@ public final class OutcomeRule {
         }
         // The reduced gradient is the mean over leaves. Where leaves are sums, the gradient of the mean over targets is
         // that times leaves / targets.
-        double divisor = spec.perToken() ? Math.max(1, targets) : spec.leaves();
+        double divisor = spec.perToken() ? targets : spec.leaves();
         loss /= divisor;
         double toMean = spec.leaves() / divisor;
         double square = 0;

@@ -250,6 +250,11 @@ public final class LeafComputation implements AutoCloseable {
             return sums;
         }
 
+        private boolean skipsAll() {
+            return LongStream.range((step - 1) * train.globalBatch(), step * train.globalBatch())
+                    .allMatch(train::skips);
+        }
+
         private void compute(int leaf, DeviceVectors gradient, IntConsumer complete) {
             int[] blocks = tokens.apply(leaf);
             int micro = train.microBatch() * setup.sampleLength();
@@ -272,7 +277,8 @@ public final class LeafComputation implements AutoCloseable {
                 counted += result.targets();
             }
             losses[leaf - range.from()] = loss.leafValue(sum, train.accumulate());
-            targets[leaf - range.from()] = counted;
+            // a mean over no targets would be NaN, so a step whose samples are all skipped counts one
+            targets[leaf - range.from()] = leaf == 0 && skipsAll() ? 1 : counted;
             if (figures.length > 0) {
                 all = all.length == 0 ? new double[range.size() * figures.length] : all;
                 System.arraycopy(figures, 0, all, (leaf - range.from()) * figures.length, figures.length);

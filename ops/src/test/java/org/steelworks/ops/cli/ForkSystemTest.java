@@ -125,6 +125,17 @@ class ForkSystemTest {
 
         Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", folder.resolve("fork"), "--workers", 3, "--skip", skip);
         Steel.ok(
+                "fork",
+                parent,
+                "--at",
+                4,
+                "--dir",
+                folder.resolve("shorter"),
+                "--workers",
+                1,
+                "--set",
+                "train.epochs=0.7");
+        Steel.ok(
                 "train",
                 recipe,
                 "--dir",
@@ -139,8 +150,8 @@ class ForkSystemTest {
                 .isNotEqualTo(Steel.hash(parent));
         assertThat(Steel.metric(folder.resolve("fork"), 8, "loss")).isZero();
         assertThat(Steel.metric(folder.resolve("fork"), 8, "grad_norm")).isZero();
-        Steel.ok("continue", folder.resolve("fork"), "--steps", "+2", "--rate-zero", "--workers", 1);
-        assertThat(Steel.ok("ledger", "verify", folder.resolve("fork"))).contains("steps 1 to 12 repeat the ledger");
+        Steel.ok("continue", folder.resolve("shorter"), "--steps", "+2", "--rate-zero", "--workers", 1);
+        assertThat(Steel.ok("ledger", "verify", folder.resolve("shorter"))).contains("steps 1 to 9 repeat the ledger");
     }
 
     /** The parent has one worker. The fork starts with two, loses one, is killed, and ends with three. */

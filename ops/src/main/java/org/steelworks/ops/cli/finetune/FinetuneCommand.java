@@ -29,6 +29,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
@@ -223,7 +224,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
         HubRecipes.download(spec, recipe);
         RunSpec run = recipe.spec();
-        HeldOutAnswers before = answersBefore(folder, run, request.seconds());
+        HeldOutAnswers before = answersBefore(spec, folder, run, request.seconds());
         if (!Files.exists(folder.model())) {
             int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
             if (!training.succeeded()) {
@@ -242,13 +243,16 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     /** The starting model's answers, which are generated once. */
-    static HeldOutAnswers answersBefore(OutputFolder folder, RunSpec run, double budget)
+    static HeldOutAnswers answersBefore(CommandSpec command, OutputFolder folder, RunSpec run, double budget)
             throws IOException, InterruptedException {
         if (Files.exists(folder.before())) {
             return JSON.readValue(folder.before().toFile(), HeldOutAnswers.class);
         }
         HeldOutAnswers before = HeldOutAnswers.before(
-                Path.of(run.model().init()), run, questions(folder, run), FinetuneRule.MEASURING * budget);
+                StepArguments.local(command, Path.of(run.model().init())),
+                run,
+                questions(folder, run),
+                FinetuneRule.MEASURING * budget);
         OutputFolder.publish(folder.before(), JSON.writeValueAsString(before));
         return before;
     }

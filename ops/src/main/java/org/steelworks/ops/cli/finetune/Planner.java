@@ -108,7 +108,7 @@ final class Planner implements FinetuneRule.Machine {
             // Bad input is refused by now. The exported model will need about as long for its answers.
             double began = elapsed();
             Invocation.of(command).note("Answering held-out questions with the starting model");
-            FinetuneCommand.answersBefore(folder, first.spec(), request.seconds());
+            FinetuneCommand.answersBefore(command, folder, first.spec(), request.seconds());
             choice = rule.choose(this, request.seconds(), starting + 2 * elapsed() - began);
         }
         choice.reasons().forEach(say);
@@ -293,9 +293,10 @@ final class Planner implements FinetuneRule.Machine {
         HubRecipes.download(command, recipe);
         RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .spec();
-        IntSummaryStatistics tokens = FinetuneCommand.answersBefore(folder, run, request.seconds()).answers().stream()
-                .mapToInt(HeldOutAnswers.Answer::tokens)
-                .summaryStatistics();
+        IntSummaryStatistics tokens =
+                FinetuneCommand.answersBefore(command, folder, run, request.seconds()).answers().stream()
+                        .mapToInt(HeldOutAnswers.Answer::tokens)
+                        .summaryStatistics();
         int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         draft = draft.with("grpo.new_tokens", Math.min(room, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
         probed = Stream.concat(

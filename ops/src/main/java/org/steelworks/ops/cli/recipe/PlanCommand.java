@@ -289,9 +289,15 @@ public final class PlanCommand implements Callable<Integer> {
         }
         plan.put("checkpoint_bytes", checkpoint);
         double minutes = plan.path("pace").path("total_seconds").asDouble(Double.POSITIVE_INFINITY) / 60;
+        long keepEvery = run.checkpoint().keepEvery();
+        long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
         plan.put(
                 "checkpoints_bytes",
-                checkpoint * (run.checkpoint().keep() + 1L + run.checkpoint().timedKept(minutes)));
+                checkpoint
+                        * (permanent
+                                + run.checkpoint().keep()
+                                + 1L
+                                + run.checkpoint().timedKept(minutes)));
         return plan;
     }
 

@@ -23,6 +23,8 @@ import org.steelworks.ops.jobs.verify.RecordedRun;
 /** Compares the recipe of a fork with its parent, and refuses what a fork cannot do. */
 final class ForkChanges {
 
+    private static final List<String> LENGTH = List.of("train.steps", "train.epochs", "train.schedule.decay_steps");
+
     private ForkChanges() {}
 
     /**
@@ -46,6 +48,15 @@ final class ForkChanges {
                 }
             }
         });
+        if (recipe.spec().kind().tunes() && changes.stream().anyMatch(change -> LENGTH.contains(change.key()))) {
+            // steel continue rewrites all of these keys, so a replay needs the old value of each
+            LENGTH.stream()
+                    .filter(key ->
+                            changes.stream().noneMatch(change -> change.key().equals(key)))
+                    .map(key -> new Fork.Change(key, old.get(key), old.get(key)))
+                    .toList()
+                    .forEach(changes::add);
+        }
         TrainSpec train = parent.prepared(recipe).train();
         if (train.steps() <= fork.step()) {
             throw new IllegalArgumentException("the fork would end at step " + train.steps()

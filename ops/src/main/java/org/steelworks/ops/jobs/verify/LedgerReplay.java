@@ -177,7 +177,7 @@ public final class LedgerReplay {
 
     private List<Verdict> verify(long from, long to) throws IOException {
         List<ReplayPlan.Part> parts = ReplayPlan.chapters(run.ledger().replayChapters(), from, to);
-        int threads = run.threads(ReplayPlan.fingerprint(parts.get(parts.size() - 1), run.kept()));
+        int threads = run.threads(parts.get(parts.size() - 1).chapter().fingerprint());
         try (RunData data = RunData.open(run.spec(), run.dir());
                 DeviceThread device = DeviceThread.start(new DeviceSettings(threads, 1))) {
             List<Start> starts = new ArrayList<>();

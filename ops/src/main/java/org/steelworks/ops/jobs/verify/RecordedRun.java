@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
@@ -39,6 +40,8 @@ public final class RecordedRun implements Closeable {
     private final RunSpec spec;
     private final Path checkpoints;
     private final Arithmetic firstArithmetic;
+    /** The recipes from before forks, by the options that give them. */
+    private final Map<List<String>, Recipe> earlier = new HashMap<>();
 
     private RecordedRun(Path dir, Path checkpoints, StepLedgerReader ledger, boolean confined) throws IOException {
         this.dir = dir;
@@ -135,7 +138,10 @@ public final class RecordedRun implements Closeable {
     /** The recipe that a step was trained with. */
     public Recipe recipeOf(long step) throws IOException {
         List<String> options = undoing(step);
-        return options.isEmpty() ? recipe : read(options);
+        if (!options.isEmpty() && !earlier.containsKey(options)) {
+            earlier.put(options, read(options));
+        }
+        return earlier.getOrDefault(options, recipe);
     }
 
     /** What a device needs to compute a step. */

@@ -149,8 +149,8 @@ class ComparisonPageTest {
         assertThat(page.locator("#compared")).containsText("There is no evaluation never-was any more");
         page.navigate(compare + training);
         assertThat(page.locator("#compared")).containsText("There is no evaluation " + training);
-        page.navigate(server.url() + "/ui/runs/" + training + "/compare");
-        assertThat(page.locator("main")).containsText("does not evaluate a model");
+        page.navigate(server.url() + "/ui/runs/" + training + "/compare?with=" + first);
+        assertThat(page.locator("main")).containsText("there is no training job '" + first + "'");
         visit.forgive("404");
     }
 }
