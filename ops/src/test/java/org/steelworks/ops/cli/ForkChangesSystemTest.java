@@ -121,9 +121,9 @@ class ForkChangesSystemTest {
                 "--set",
                 "train.steps=1");
 
-        assertThat(Steel.ok("checkpoint", "hash", "--weights", run + "@0").substring(0, 64))
-                .isEqualTo(Steel.ok("checkpoint", "hash", "--weights", parent + "@7")
-                        .substring(0, 64));
+        assertThat(Steel.hash("--weights", run + "@0"))
+                .isEqualTo(Steel.hash("--weights", parent + "@7"))
+                .isNotEqualTo(Steel.hash("--weights", parent + "@8"));
         assertThat(run.resolve("start.step")).doesNotExist();
     }
 

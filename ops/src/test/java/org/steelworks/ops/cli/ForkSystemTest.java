@@ -99,7 +99,7 @@ class ForkSystemTest {
             Disk.delete(folder.resolve(gone));
         }
         assertThat(Steel.hash(fork)).isEqualTo(hash);
-        assertThat(Steel.hash(fork + "@" + FORK_STEP)).isEqualTo(replayed);
+        assertThat(Steel.hash(fork + "@" + FORK_STEP)).isEqualTo(replayed).isNotEqualTo(hash);
         assertThat(Steel.ok("ledger", "verify", fork)).contains("steps 1 to 10 repeat the ledger");
         JsonNode samples = Steel.json("blame", fork, "--step", 8, "--json").path("samples");
         assertThat(samples.findValuesAsText("sample")).containsExactlyInAnyOrder("42", "43", "44", "45", "46", "47");

@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.data.shard.FileDigest;
 
@@ -38,8 +40,13 @@ final class Steel {
         return JSON.readTree(ok(arguments));
     }
 
-    static String hash(Object run) {
-        return ok("checkpoint", "hash", run).strip().split("\\s+", -1)[0];
+    /** @param arguments of {@code checkpoint hash} */
+    static String hash(Object... arguments) {
+        String out = ok(Stream.concat(Stream.of("checkpoint", "hash"), Stream.of(arguments))
+                .toArray());
+        Matcher hash = Pattern.compile("[0-9a-f]{64}").matcher(out);
+        assertThat(hash.find()).as(out).isTrue();
+        return hash.group();
     }
 
     /** A field of a step's metrics. */
