@@ -30,12 +30,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.io.Disk;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A cluster trains on this manual with one junk document planted in it. Commands and pages find the document, and fork without it. */
+/** A cluster trains on the licence, a text that never changes, with one junk document planted in it. Commands and pages find the document, and fork without it. */
 @Timeout(900)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BlameSystemTest {
@@ -58,13 +57,12 @@ class BlameSystemTest {
     static void train(@TempDir Path temporary) throws Exception {
         folder = temporary;
         Path text = Files.createDirectories(folder.resolve("text"));
-        for (Path page : Disk.list(DOCS.resolve("guides"))) {
-            Files.copy(page, text.resolve(page.getFileName()));
-        }
+        String prose = Files.readString(DOCS.resolveSibling("LICENSE")).replaceAll(" +", " ");
+        Files.writeString(text.resolve("licence.txt"), prose);
         Steel.ok("tokenizer", "train", "--in", text, "--vocab-size", 512, "--out", folder.resolve("tokenizer"));
         Files.copy(DOCS.resolve("examples/tutorial.json"), folder.resolve("tutorial.json"));
         Path recipe = Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
-        plant(text);
+        plant(prose.repeat(20));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         node = SteelProcess.start(
@@ -83,14 +81,10 @@ class BlameSystemTest {
     }
 
     /** The junk starts in the second block of the spike's step, and fills about two blocks. */
-    private static void plant(Path text) throws IOException {
-        StringBuilder prose = new StringBuilder();
-        for (Path page : Disk.list(text)) {
-            prose.append(Files.readString(page));
-        }
+    private static void plant(String prose) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         try (Tokenizer tokenizer = Tokenizer.open(folder.resolve("tokenizer"))) {
-            int[] ids = tokenizer.encodeAll(List.of(prose.toString())).get(0);
+            int[] ids = tokenizer.encodeAll(List.of(prose)).get(0);
             int cut = ((SPIKE - 1) * BATCH + 1) * 65 + 20;
             Files.writeString(data.resolve("a.jsonl"), row(tokenizer.decode(Arrays.copyOf(ids, cut), false)));
             Files.writeString(

@@ -66,14 +66,18 @@ public final class SpikeRule {
     }
 
     /**
-     * The loss above which a sample stands out from those of a step: far above their median, and at least a quarter as far as the
-     * worst one.
+     * The loss above which a sample stands out from those of a step. Where the worst one is far above their median, so is every sample
+     * that is at least half as far.
      */
     static double outlierLoss(double[] losses) {
         double median = median(Arrays.stream(losses));
-        double noise = median(Arrays.stream(losses).map(loss -> Math.abs(loss - median))) / MEDIAN_DEVIATION;
-        double worst = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median);
-        return median + Math.max(SAMPLE_THRESHOLD * noise, (worst - median) / 4);
+        // from the lower half, which bad samples do not widen
+        double noise =
+                median(Arrays.stream(losses).filter(loss -> loss <= median).map(loss -> median - loss))
+                        / MEDIAN_DEVIATION;
+        double worst = Arrays.stream(losses).filter(Double::isFinite).max().orElse(median) - median;
+        double far = SAMPLE_THRESHOLD * noise;
+        return median + (worst <= far ? far : Math.min(worst / 2, Math.max(far, worst / 4)));
     }
 
     /** Of the finite values; NaN where there is none. */

@@ -43,6 +43,8 @@ class SpikeRuleTest {
                 .isGreaterThan(3.3);
         assertThat(SpikeRule.outlierLoss(new double[] {9, 6, 3.2, 3.1, 3.0, 3.0, 2.9, 2.8}))
                 .isBetween(3.2, 6.0);
+        assertThat(SpikeRule.outlierLoss(new double[] {7.4, 6.9, 5.9, 5.5, 5.3, 5.2, 5.1, 4.9}))
+                .isBetween(5.9, 6.9);
         assertThat(SpikeRule.outlierLoss(new double[] {Double.NaN, 3.1, 3.0}))
                 .isFinite()
                 .isGreaterThan(3.1);
