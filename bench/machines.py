@@ -112,7 +112,11 @@ def train(steel: str, work: Path, machines: int, workers: int, steps: int) -> di
                 subprocess.run(slow, env=environment, stdout=sys.stderr, check=True)
             # the next step to be recorded began before the limit
             done = len(first_steps(disk / "run", steps))
-            return fast | {SLOW: first_steps(disk / "run", done + SLOW_STEPS + 1)[-SLOW_STEPS:]}
+            recorded = first_steps(disk / "run", done + SLOW_STEPS + 1)
+            if recorded[-1]["generation"] != recorded[0]["generation"]:
+                # the sudden limit cost a worker, whose optimizer state now shares the link for a few steps
+                recorded = first_steps(disk / "run", len(recorded) + SLOW_STEPS)
+            return fast | {SLOW: recorded[-SLOW_STEPS:]}
         finally:
             lab.terminate()
 

@@ -19,6 +19,9 @@ public record Layout(int workers, int machines, boolean lab) {
     /** The same with several machines, whose drivers also poll the network and whose nodes watch each other. */
     private static final double NETWORK_BACKGROUND_CORES = 0.28;
 
+    /** On a machine with less than a core, these threads wait for the CPU too. Measured with three lab machines on two cores. */
+    private static final double MAX_BACKGROUND_SHARE = 0.35;
+
     public static Layout local(int workers) {
         return new Layout(workers, 1, false);
     }
@@ -41,7 +44,8 @@ public record Layout(int workers, int machines, boolean lab) {
     /** Cores that one machine has for computing and for transfers. */
     public double cores() {
         double all = Runtime.getRuntime().availableProcessors() / (lab ? (double) machines : 1);
-        return Math.max(all / 2, all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
+        return Math.max(
+                all * (1 - MAX_BACKGROUND_SHARE), all - (machines > 1 ? NETWORK_BACKGROUND_CORES : BACKGROUND_CORES));
     }
 
     /** Holders of each bucket. */
