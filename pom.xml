@@ -38,6 +38,7 @@
     <agrona.version>2.4.0</agrona.version>
     <sbe.version>1.36.0</sbe.version>
     <kryo.version>5.6.2</kryo.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
     <djl.version>0.35.1</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
     <jackson.version>2.18.3</jackson.version>
@@ -92,6 +93,7 @@
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-driver</artifactId><version>${aeron.version}</version></dependency>
       <dependency><groupId>uk.co.real-logic</groupId><artifactId>sbe-tool</artifactId><version>${sbe.version}</version></dependency>
       <dependency><groupId>com.esotericsoftware</groupId><artifactId>kryo</artifactId><version>${kryo.version}</version></dependency>
+      <dependency><groupId>org.conscrypt</groupId><artifactId>conscrypt-openjdk-uber</artifactId><version>${conscrypt.version}</version></dependency>
 
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-engine</artifactId><version>${djl.version}</version></dependency>
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-jni</artifactId><version>${pytorch.version}-${djl.version}</version></dependency>

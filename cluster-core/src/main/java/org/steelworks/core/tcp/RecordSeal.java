@@ -3,16 +3,19 @@ package org.steelworks.core.tcp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.Provider;
 import java.util.List;
 import java.util.function.Supplier;
-import javax.crypto.AEADBadTagException;
+import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.conscrypt.Conscrypt;
+import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts or decrypts the records of one connection with AES-256-GCM. The header and each piece of the body have their own tag. The
- * nonce is the record's number and the piece's number. Neither is sent, so a repeated, dropped or moved piece fails its tag.
+ * Encrypts or decrypts the records of one connection with AES-256-GCM. The header and the body each have a tag. The nonce is the
+ * record's number and the part. Neither is sent, so a repeated, dropped or moved record fails its tag.
  *
  * <p>The key changes every {@link #RECORDS_PER_KEY} records, and when the cluster's secrets change. The record numbers continue
  * across keys. One thread.
@@ -20,22 +23,32 @@ import javax.crypto.spec.SecretKeySpec;
 final class RecordSeal {
     static final int TAG = 16;
 
-    /** JDK 17 uses the CPU's AES instructions only for arrays, and takes a separate, rarely compiled path above 64 KiB. */
-    static final int PIECE = 32 << 10;
-
     /** At most 64 GiB for each key. */
     static final long RECORDS_PER_KEY = 1L << 18;
 
-    /** A piece takes about 15 µs with the CPU's AES instructions, and 1 ms without them. */
-    private static final long SLOW_PIECE_NS = 250_000;
+    private static final String CIPHER = "AES/GCM/NoPadding";
+    private static final int HEADER = 0;
+    private static final int BODY = 1;
 
-    private static final int WARM_UP_CALLS = 256;
-    private static final int WARM_UP_BYTES = 64;
-    private static final SecretKeySpec WARM_UP_KEY = new SecretKeySpec(new byte[32], "AES");
-    private static final boolean HAS_C2 =
-            !System.getProperty("java.vm.info", "").contains("emulated-client");
+    /** Loads BoringSSL when the first connection needs it. */
+    private static final class Library {
+        /** Null if it cannot be loaded. */
+        static final Provider PROVIDER = load();
 
-    private static final ThreadLocal<byte[]> SCRATCH = ThreadLocal.withInitial(() -> new byte[PIECE + TAG]);
+        private static Provider load() {
+            try {
+                return Conscrypt.newProvider();
+            } catch (UnsatisfiedLinkError e) {
+                LoggerFactory.getLogger(RecordSeal.class)
+                        .warn(
+                                "gradients are encrypted with the JDK's much slower cipher, because Conscrypt cannot be"
+                                        + " loaded from {}: {}. Make that folder writable and executable",
+                                System.getProperty("java.io.tmpdir"),
+                                e.getMessage());
+                return null;
+            }
+        }
+    }
 
     /** Derives the connection's key. */
     interface Keys {
@@ -57,7 +70,7 @@ final class RecordSeal {
 
     private static Cipher cipher() {
         try {
-            return Cipher.getInstance("AES/GCM/NoPadding");
+            return Library.PROVIDER == null ? Cipher.getInstance(CIPHER) : Cipher.getInstance(CIPHER, Library.PROVIDER);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime has no AES-GCM", e);
         }
@@ -65,7 +78,7 @@ final class RecordSeal {
 
     /** Bytes of an encrypted body. */
     static int sealedLength(int length) {
-        return length + (length + PIECE - 1) / PIECE * TAG;
+        return length == 0 ? 0 : length + TAG;
     }
 
     @SuppressWarnings("ReferenceEquality") // a list is replaced only when its content changes
@@ -81,14 +94,15 @@ final class RecordSeal {
 
     /** Encrypts the first {@code length} bytes of the current record's header in place. */
     void sealHeader(byte[] header, int length) {
-        crypt(Cipher.ENCRYPT_MODE, 0, header, length, header);
+        crypt(Cipher.ENCRYPT_MODE, HEADER, () -> cipher.doFinal(header, 0, length, header));
     }
 
     /** Starts a record, and returns its decrypted header. During a rotation, the sender may use any of the secrets. */
     byte[] openHeader(long number, byte[] header) throws IOException {
         begin(number);
         byte[] plain = new byte[header.length];
-        for (int next = 0; !crypt(Cipher.DECRYPT_MODE, 0, header, header.length, plain); next++) {
+        Operation open = () -> cipher.doFinal(header, 0, header.length, plain);
+        for (int next = 0; !crypt(Cipher.DECRYPT_MODE, HEADER, open); next++) {
             if (next == secrets.size()) {
                 throw new IOException("a record is damaged, out of order or encrypted with another data key");
             }
@@ -100,66 +114,36 @@ final class RecordSeal {
     /** Starts a record, and appends its encrypted body to {@code out}. */
     void sealBody(long number, ByteBuffer body, ByteBuffer out) {
         begin(number);
-        byte[] scratch = SCRATCH.get();
-        for (int piece = 1; body.hasRemaining(); piece++) {
-            int length = Math.min(PIECE, body.remaining());
-            body.get(scratch, 0, length);
-            crypt(Cipher.ENCRYPT_MODE, piece, scratch, length, scratch);
-            out.put(scratch, 0, length + TAG);
+        if (body.hasRemaining()) {
+            crypt(Cipher.ENCRYPT_MODE, BODY, () -> cipher.doFinal(body, out));
         }
     }
 
-    /** Appends the current record's decrypted body to {@code out}. Only authenticated pieces are written. */
+    /** Appends the current record's decrypted body to {@code out}. After a failure, that part of {@code out} is undefined. */
     void openBody(ByteBuffer sealed, ByteBuffer out) throws IOException {
-        byte[] scratch = SCRATCH.get();
-        for (int piece = 1; sealed.hasRemaining(); piece++) {
-            int length = Math.min(PIECE + TAG, sealed.remaining());
-            sealed.get(scratch, 0, length);
-            if (!crypt(Cipher.DECRYPT_MODE, piece, scratch, length, scratch)) {
-                throw new IOException("a record is damaged");
-            }
-            out.put(scratch, 0, length - TAG);
+        if (sealed.hasRemaining() && !crypt(Cipher.DECRYPT_MODE, BODY, () -> cipher.doFinal(sealed, out))) {
+            throw new IOException("a record is damaged");
         }
+    }
+
+    private interface Operation {
+        void run() throws GeneralSecurityException;
     }
 
     /** Returns false if the tag is wrong. */
-    private boolean crypt(int mode, int piece, byte[] in, int length, byte[] out) {
+    private boolean crypt(int mode, int part, Operation operation) {
+        byte[] nonce = ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+                .putLong(record)
+                .putInt(part)
+                .array();
         try {
-            long beganNs = System.nanoTime();
-            cipher.init(mode, key, nonce(record, piece));
-            cipher.doFinal(in, 0, length, out, 0);
-            if (piece == 1 && HAS_C2 && System.nanoTime() - beganNs > SLOW_PIECE_NS) {
-                warmUp();
-            }
+            cipher.init(mode, key, new GCMParameterSpec(Byte.SIZE * TAG, nonce));
+            operation.run();
             return true;
-        } catch (AEADBadTagException e) {
+        } catch (BadPaddingException wrongTag) {
             return false;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM failed on a record", e);
-        }
-    }
-
-    private static GCMParameterSpec nonce(long record, int piece) {
-        return new GCMParameterSpec(
-                Byte.SIZE * TAG,
-                ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-                        .putLong(record)
-                        .putInt(piece)
-                        .array());
-    }
-
-    /**
-     * Only code from the C2 compiler uses the AES instructions, and C2 waits for thousands of calls, also after a deoptimization.
-     * Short messages reach that count in milliseconds, where real pieces would take seconds.
-     */
-    private static void warmUp() throws GeneralSecurityException {
-        Cipher idle = cipher();
-        byte[] message = new byte[WARM_UP_BYTES + TAG];
-        for (int call = 0; call < WARM_UP_CALLS; call++) {
-            idle.init(Cipher.ENCRYPT_MODE, WARM_UP_KEY, nonce(0, call));
-            idle.doFinal(message, 0, WARM_UP_BYTES, message, 0);
-            idle.init(Cipher.DECRYPT_MODE, WARM_UP_KEY, nonce(0, call));
-            idle.doFinal(message, 0, message.length, message, 0);
         }
     }
 }

@@ -56,7 +56,7 @@ class TcpTransportTest {
     void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
         End receiver = new End(secret, 3);
         TcpLink link = opened(new End(secret, 3), receiver.port);
-        int[] lengths = {0, 1, RecordSeal.PIECE, RecordSeal.PIECE + 1, RecordHeader.MAX_BODY, ITEM};
+        int[] lengths = {0, 1, RecordSeal.TAG, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM};
 
         for (int i = 0; i < lengths.length; i++) {
             send(link, key(-1 - i), bytes(lengths[i], 99));
