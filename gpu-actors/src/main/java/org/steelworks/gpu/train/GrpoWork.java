@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
@@ -140,7 +141,8 @@ record GrpoWork(
         double[] rewards = judged.stream().mapToDouble(Judged::reward).toArray();
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         double[] advantages = Advantages.of(rewards, settings.scaled());
-        MicroBatch rows = rows(prompt, written);
+        boolean idle = teachesNothing(rewards);
+        MicroBatch rows = idle ? rows(Arrays.copyOf(prompt, 1), firstTokens(written)) : rows(prompt, written);
         float[] before = reference == null
                 ? null
                 : decoder.seen(rows, reference.get(), cancelled).logProbs();
@@ -152,6 +154,9 @@ record GrpoWork(
                 setup.train().recomputeLayers(),
                 sections,
                 cancelled);
+        if (idle) {
+            loss = withAllTokens(loss, written);
+        }
         count(loss.figures(), rewards, judged);
         double[] digest =
                 AnswerDigest.words(number, written.stream().map(Answer::ids).toList(), rewards);
@@ -159,6 +164,31 @@ record GrpoWork(
         listener.answered(
                 answered(number, judge.prompt(prompt, PromptSample.row(sample)), written, judged, advantages));
         return loss;
+    }
+
+    /**
+     * Whether a group's loss and gradient are zero whatever its tokens. A pass over one token of each answer then stands in for it,
+     * and still writes the gradient and reports its sections.
+     */
+    private boolean teachesNothing(double[] rewards) {
+        return setup.arithmetic() != Arithmetic.V1
+                && reference == null
+                && setup.objective().grpo().entropy() == 0
+                && Advantages.allEqual(rewards);
+    }
+
+    private static List<Answer> firstTokens(List<Answer> written) {
+        return written.stream()
+                .map(answer -> new Answer(Arrays.copyOf(answer.ids(), 1), false))
+                .toList();
+    }
+
+    /** The tokens that were not computed still count in the step's mean. */
+    private MicroBatchLoss withAllTokens(MicroBatchLoss loss, List<Answer> written) {
+        long tokens = written.stream().mapToLong(answer -> answer.ids().length).sum();
+        loss.figures()[Figure.TOKENS.ordinal()] = tokens;
+        boolean byToken = setup.objective().grpo().mean() == ObjectiveSpec.Mean.TOKEN;
+        return new MicroBatchLoss(loss.value(), loss.sum(), byToken ? tokens : loss.targets(), loss.figures());
     }
 
     private AnsweredPrompt answered(

@@ -1,0 +1,122 @@
+package org.steelworks.gpu.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.GradientTarget;
+import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.objective.GrpoLoss;
+import org.steelworks.gpu.tensor.FlatVectors;
+
+class GrpoWorkTest {
+
+    private static final int LENGTH = PromptSample.length(20, 8);
+
+    /** Only the answers to a prompt of five tokens differ in their rewards. */
+    private static final class Judge implements RewardFunction {
+        @Override
+        public List<Judged> judge(int[] prompt, String row, List<Answer> answers, Runnable working) {
+            return IntStream.range(0, answers.size())
+                    .mapToObj(i -> new Judged("", prompt.length == 5 ? i : 1, Verdict.RIGHT))
+                    .toList();
+        }
+
+        @Override
+        public String prompt(int[] prompt, String row) {
+            return "";
+        }
+
+        @Override
+        public Set<Integer> ends() {
+            return IntStream.range(0, 64).boxed().collect(Collectors.toSet());
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private record Result(long targets, double tokens, List<Integer> sections, float[] gradient) {}
+
+    /** The smallest entropy bonus is zero in fp32, but makes every group take the whole pass. */
+    @ParameterizedTest
+    @EnumSource(ObjectiveSpec.Mean.class)
+    void groupsWithEqualRewardsGiveWhatTheirWholePassesGive(ObjectiveSpec.Mean mean) {
+        OnDevice.run(library -> {
+            Result whole = leaf(library, mean, Double.MIN_VALUE);
+
+            Result shortened = leaf(library, mean, 0);
+
+            assertThat(shortened).usingRecursiveComparison().isEqualTo(whole);
+            assertThat(whole.tokens()).isGreaterThan(24);
+            assertThat(whole.gradient()).isNotEqualTo(new float[whole.gradient().length]);
+        });
+    }
+
+    private static Result leaf(KernelLibrary library, ObjectiveSpec.Mean mean, double entropy) {
+        RunSetup plain = ApartDeviceTest.setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
+        ObjectiveSpec.Grpo grpo =
+                new ObjectiveSpec.Grpo(4, 20, 6, 1, 1, 0.2, 0, entropy, true, mean, "gsm8k", List.of(), false, false);
+        ObjectiveSpec objective = new ObjectiveSpec(RunKind.GRPO, LENGTH, null, grpo);
+        RunSetup setup = new RunSetup(plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, objective)
+                .with(Arithmetic.V2);
+        int[] samples = IntStream.of(9, 5, 1)
+                .flatMap(length -> Arrays.stream(
+                        PromptSample.of(IntStream.range(100, 100 + length).toArray(), "{}", LENGTH)))
+                .toArray();
+        ParameterTable table = ParameterTable.of(setup.model());
+        // the first group must overwrite what the gradient held
+        FlatVectors gradient = FlatVectors.initial(table, 6);
+        List<Integer> sections = new ArrayList<>();
+        try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, Arithmetic.V2);
+                DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
+                DeviceVectors sums = decoder.mirror(gradient);
+                Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
+            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new Judge(), null, AnswerListener.NONE)
+                    .run(
+                            new long[] {0, 1, 2},
+                            samples,
+                            weights,
+                            new GradientTarget(sums, false, 1),
+                            sections::add,
+                            () -> false);
+            return new Result(
+                    loss.targets(), loss.figures()[GrpoLoss.Figure.TOKENS.ordinal()], sections, values(gradient));
+        }
+    }
+
+    /** Adding zero removes the sign of a zero. */
+    private static float[] values(FlatVectors vectors) {
+        float[] values = new float[(int) vectors.table().elements()];
+        int at = 0;
+        for (ByteBuffer buffer : vectors.buffers()) {
+            FloatBuffer floats =
+                    buffer.duplicate().order(ByteOrder.nativeOrder()).asFloatBuffer();
+            while (floats.hasRemaining()) {
+                values[at++] = floats.get() + 0f;
+            }
+        }
+        return values;
+    }
+}
