@@ -520,7 +520,12 @@ final class RecipeKeys {
     }
 
     private static void eval() {
-        key("eval.model", MODEL, mustBeGiven(), SCORING, "Model to evaluate: a folder, hub name, checkpoint or run.");
+        key(
+                "eval.model",
+                MODEL,
+                mustBeGiven(),
+                SCORING,
+                "Model to evaluate: a folder, hub name, checkpoint, run or RUN@STEP.");
         key(
                 "eval.tokenizer",
                 TOKENIZER,

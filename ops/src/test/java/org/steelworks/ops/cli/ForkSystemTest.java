@@ -6,19 +6,33 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.ops.jobs.eval.EvalJob;
+import org.steelworks.ops.jobs.eval.EvalScores;
+import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.process.WorkerProcesses;
+import org.steelworks.ops.node.wiring.LocalNode;
 
 /** A fork without changes is its parent, for every kind of training, any workers and any kills. */
 @Timeout(900)
@@ -111,6 +125,74 @@ class ForkSystemTest {
         Steel.ok("export", fork + "@3", "--out", folder.resolve("early"));
         assertThat(Steel.ok("generate", "--model", fork + "@7", "--prompt", "1+", "--max-new-tokens", 2))
                 .isNotEmpty();
+    }
+
+    @Test
+    void recipesNameAStepLikeItsExport() throws Exception {
+        Path parent = folder.resolve("parent");
+        Path recipe = recipe("dpo", false, 7);
+        Steel.ok("train", recipe, "--dir", parent, "--workers", 1);
+        Steel.ok("export", parent + "@6", "--dtype", "float32", "--out", folder.resolve("six"));
+        Files.writeString(folder.resolve("text.txt"), "One and two make three. ".repeat(10));
+        List<Object> results = new ArrayList<>();
+
+        try (LocalNode node = LocalNode.start(new LocalNode.Options(folder.resolve("node"), 1, 1, 0, Map.of()))) {
+            for (String model : List.of("parent@6", "six")) {
+                Path run = folder.resolve("against-" + results.size());
+                String reference = "dpo.reference=" + folder.resolve(model);
+                Steel.ok(submit(node, recipe, run, "--set", reference, "--set", "train.steps=2"));
+                Path scores = folder.resolve("scores-" + results.size());
+                Steel.ok(submit(node, evaluation(model), scores));
+
+                results.add(List.of(
+                        Steel.hash("--weights", run), EvalScores.read(scores).get("bpb")));
+                assertThat(Steel.metric(run, 1, "reward_chosen")).isNegative();
+                assertThat(run.resolve("reference.step")).doesNotExist();
+                assertThat(scores.resolve("replayed")).doesNotExist();
+            }
+            assertThat(Steel.refused(submit(node, evaluation("parent@9"), folder.resolve("none"))))
+                    .contains("choose a step from 0 to 7");
+        }
+
+        assertThat(results.get(0)).isEqualTo(results.get(1));
+        assertStopsDuringTheReplay(evaluation("parent@6"));
+    }
+
+    private Path evaluation(String model) throws IOException {
+        return Files.writeString(
+                folder.resolve("eval.yaml"),
+                "kind: eval\neval: {model: " + model + ", tasks: [bpb], data: text.txt}\n");
+    }
+
+    private static Object[] submit(LocalNode node, Path recipe, Path dir, Object... more) {
+        Stream<Object> command = Stream.of(
+                "submit", recipe, "--dir", dir, "--follow", "--cluster", node.url(), "--token-file", node.tokenFile());
+        return Stream.concat(command, Stream.of(more)).toArray();
+    }
+
+    private void assertStopsDuringTheReplay(Path recipe) throws IOException {
+        ActorTestKit kit = ActorTestKit.create();
+        try {
+            TestProbe<RunUpdate> scheduler = kit.createTestProbe(RunUpdate.class);
+            RunRequest request = new RunRequest(
+                    new JobId("eval-1"),
+                    RunRecipes.reader().read(recipe, Overrides.none()),
+                    folder.resolve("stopped"),
+                    false,
+                    0,
+                    1,
+                    scheduler.getRef(),
+                    kit.system().ignoreRef(),
+                    false,
+                    false);
+
+            kit.spawn(EvalJob.launch(request, news -> {}, Clock.systemUTC())).tell(new RunCommand.Stop());
+
+            scheduler.expectMessage(Duration.ofMinutes(2), new RunUpdate.Stopped(0));
+            assertThat(request.dir().resolve("evaluation.yaml")).doesNotExist();
+        } finally {
+            kit.shutdownTestKit();
+        }
     }
 
     /** Step 7 loses one sample and a whole micro-batch, and step 8 all of its samples. */

@@ -22,7 +22,7 @@ public final class StepArguments {
             return given;
         }
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
-            return StepFiles.model(name.get(), () -> scratch(given), progress);
+            return StepFiles.model(name.get(), false, () -> scratch(given), progress);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

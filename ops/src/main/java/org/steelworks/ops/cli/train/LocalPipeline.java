@@ -5,8 +5,10 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.ops.cli.console.ScoreText;
+import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.model.EvalCommand;
 import org.steelworks.ops.jobs.eval.EvalMain;
 import org.steelworks.ops.jobs.pipeline.PipelineStages;
@@ -42,7 +44,8 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
     }
 
     private void evaluate(Recipe recipe, Path folder) throws IOException {
-        ScoreReport report = EvalCommand.score(command, EvalMain.spec(recipe.spec(), folder));
+        EvalSpec wanted = EvalMain.spec(recipe.spec(), folder);
+        ScoreReport report = EvalCommand.score(command, wanted.withModel(StepArguments.local(command, wanted.model())));
         PrintWriter out = command.commandLine().getOut();
         ScoreText.print(out, report, false);
         out.flush();

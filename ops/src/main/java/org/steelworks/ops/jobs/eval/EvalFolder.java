@@ -10,12 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.history.StepFiles;
+import org.steelworks.ops.jobs.verify.Replay;
 
 /**
  * Files of an evaluation's job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} with the checkpoint that was the newest
@@ -24,6 +28,8 @@ import org.steelworks.ops.jobs.files.RunRecipes;
 final class EvalFolder {
     private static final String PINNED = "evaluation.yaml";
     private static final String ABOUT = "evaluation.json";
+    /** Holds the model of {@code RUN@STEP} until it is scored. */
+    private static final String REPLAYED = "replayed";
 
     private final Path dir;
     private final Recipe recipe;
@@ -43,6 +49,21 @@ final class EvalFolder {
                 : open(
                         request,
                         model(Path.of(request.recipe().spec().evaluation().model())));
+    }
+
+    /** Opens the folder to score a step of a run. Blocks for as long as its replay takes, unless an earlier one is still there. */
+    static EvalFolder open(RunRequest request, StepName step, Replay.Listener listener) throws IOException {
+        Optional<EvalFolder> begun = begun(request).filter(folder -> Files.exists(folder.held.place()));
+        if (begun.isPresent()) {
+            return begun.get();
+        }
+        Path replayed = request.dir().resolve(REPLAYED);
+        Disk.delete(replayed);
+        Path named = replayed.resolve(Path.of(step.toString()).getFileName());
+        Files.createDirectories(request.dir());
+        return open(
+                request,
+                model(StepFiles.model(step, request.confined(), () -> Files.createDirectories(named), listener)));
     }
 
     /** What was begun before; empty where nothing was. */
@@ -92,6 +113,7 @@ final class EvalFolder {
     /** The run need not keep the model any more. */
     void release() throws IOException {
         held.release();
+        Disk.delete(dir.resolve(REPLAYED));
     }
 
     /** Another model is scored next. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Locale;
@@ -14,12 +15,15 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
+import org.steelworks.core.hub.StepName;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
@@ -63,10 +67,15 @@ public final class EvalJob extends ProcessPoolJob {
      * @param watcher hears what is told of the job
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
-        return ProcessPoolJob.launch(request, watcher, clock, beginning -> {
+        Behavior<RunCommand> job = ProcessPoolJob.launch(request, watcher, clock, beginning -> {
             EvalTurns turns = EvalTurns.of(request, clock);
             return new EvalJob(beginning, turns, turns.next());
         });
+        EvaluationSpec wanted = request.recipe().spec().evaluation();
+        return Behaviors.setup(context -> StepName.of(Path.of(wanted.model()))
+                .filter(step -> !wanted.checkpoints().equals(EvaluationSpec.ALL))
+                .map(step -> StepEvaluation.launch(request, step, job))
+                .orElse(job));
     }
 
     private EvalJob(Beginning beginning, EvalTurns turns, NextCheckpoint first) {

@@ -14,6 +14,8 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -35,6 +37,9 @@ import org.steelworks.ops.jobs.files.StartingModel;
 public final class TuningRun {
     /** Folder of the rows in that of the run. */
     public static final String FOLDER = "examples";
+
+    /** Folder in that of the run that holds the state of {@code dpo.reference: RUN@STEP} until the rows are made. */
+    public static final String REFERENCE_STEP = "reference.step";
 
     private static final String FILE = "rows.json";
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -152,7 +157,8 @@ public final class TuningRun {
         RowsReport rows;
         if (keepsReference(spec)) {
             String named = spec.objective().dpo().reference();
-            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : Path.of(named))) {
+            Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
+            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other)) {
                 rows = ExampleRows.write(request, folder, reference);
             }
         } else {
@@ -160,6 +166,7 @@ public final class TuningRun {
             rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
         }
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST));
+        Disk.delete(dir.resolve(REFERENCE_STEP));
     }
 
     private static boolean keepsReference(RunSpec spec) {

@@ -18,14 +18,15 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.finetune.TuningStart;
 import org.steelworks.ops.jobs.verify.RecordedRun;
 import org.steelworks.ops.jobs.verify.Replay;
 import org.steelworks.ops.jobs.verify.StepReplay;
 
 /**
- * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code model.init: RUN@STEP}. Blocks on the
- * disk, and for as long as a replay takes. Each method may be repeated after a crash.
+ * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code RUN@STEP} as its start or
+ * DPO reference. Blocks on the disk, and for as long as a replay takes. Each method may be repeated after a crash.
  */
 public final class RunOrigin {
 
@@ -48,18 +49,28 @@ public final class RunOrigin {
             }
             return;
         }
-        Optional<StepName> init =
-                Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(StepName::of);
-        Path state = dir.resolve(TuningStart.STEP);
-        if (init.isPresent() && !TuningStart.isCopied(dir) && !Files.exists(state)) {
-            Path unfinished = dir.resolve(TuningStart.STEP + ".tmp");
-            Disk.delete(unfinished);
-            try (RecordedRun run = RecordedRun.open(init.get().run(), null, confined)) {
-                long step = init.get().step();
-                StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
-            }
-            Files.move(unfinished, state, StandardCopyOption.ATOMIC_MOVE);
+        if (!TuningStart.isCopied(dir)) {
+            writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
         }
+        if (spec.objective().dpo() != null && !TuningRun.isMade(dir)) {
+            writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
+        }
+    }
+
+    /** Writes the state of a model that is named as {@code RUN@STEP}, and does nothing for any other name. */
+    private static void writeStep(String model, Path state, boolean confined, Replay.Listener listener)
+            throws IOException {
+        Optional<StepName> name = Optional.ofNullable(model).map(Path::of).flatMap(StepName::of);
+        if (name.isEmpty() || Files.exists(state)) {
+            return;
+        }
+        Path unfinished = Path.of(state + ".tmp");
+        Disk.delete(unfinished);
+        try (RecordedRun run = RecordedRun.open(name.get().run(), null, confined)) {
+            long step = name.get().step();
+            StepFiles.writeModel(run, step, StepReplay.after(run, step), unfinished, listener);
+        }
+        Files.move(unfinished, state, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /**

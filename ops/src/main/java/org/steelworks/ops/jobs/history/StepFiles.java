@@ -34,9 +34,12 @@ public final class StepFiles {
 
     /**
      * A folder that opens as the model of a step: the run's own checkpoint if it keeps one, and else a replay.
+     *
+     * @param confined whether a reward program runs without the node's tokens
      */
-    public static Path model(StepName name, Scratch scratch, Replay.Listener listener) throws IOException {
-        try (RecordedRun run = RecordedRun.open(name.run())) {
+    public static Path model(StepName name, boolean confined, Scratch scratch, Replay.Listener listener)
+            throws IOException {
+        try (RecordedRun run = RecordedRun.open(name.run(), null, confined)) {
             StepReplay replay = StepReplay.after(run, name.step());
             Optional<Path> kept = replay.kept().map(checkpoint -> Path.of(checkpoint.name()));
             // a checkpoint that is stored elsewhere does not lead to the run's tokenizer and chat template

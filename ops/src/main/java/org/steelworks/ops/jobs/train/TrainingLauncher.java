@@ -18,7 +18,6 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
-import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.policy.SaveSchedule;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -29,8 +28,6 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.machine.RunNotice;
@@ -61,8 +58,8 @@ import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.jobs.history.JobReplay;
 import org.steelworks.ops.jobs.history.RunOrigin;
-import org.steelworks.ops.jobs.verify.Replay;
 
 /**
  * Starts a training run: has a node open its data, then starts its coordinator, which it owns, and tells it when another
@@ -116,6 +113,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final Surroundings node;
     private final StashBuffer<Message> waiting;
     private final Executor blocking;
+    private final JobReplay replay;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** The recipe's run, with its rows where it is one that fine-tunes. */
@@ -154,6 +152,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.request = request;
         this.node = node;
         this.waiting = waiting;
+        this.replay = new JobReplay(request);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
                 Futures.supply(blocking, this::look),
@@ -168,7 +167,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (refusal != null) {
             throw new IOException(refusal);
         }
-        RunOrigin.prepare(request.recipe(), dir, request.confined(), progress());
+        RunOrigin.prepare(request.recipe(), dir, request.confined(), replay);
         boolean isMade = TuningRun.isMade(dir);
         RunSpec asked = request.recipe().spec();
         RunSpec prepared = TuningRun.prepared(request.confined() ? asked.asConfined() : asked, dir);
@@ -180,28 +179,6 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 record,
                 isMade ? "" : TuningRun.examples(prepared, dir),
                 null);
-    }
-
-    /** Shows a replay as the reason why the job has no step yet. Any thread. */
-    private Replay.Listener progress() {
-        return new Replay.Listener() {
-            private long percent = -1;
-
-            @Override
-            public void note(String sentence) {
-                LoggerFactory.getLogger(TrainingLauncher.class).info("run {}: {}", request.job(), sentence);
-            }
-
-            @Override
-            public void computed(long done, long total) {
-                if (done * 100 / total != percent) {
-                    percent = done * 100 / total;
-                    request.replyTo()
-                            .tell(new RunUpdate.Waiting(
-                                    done == total ? Reason.NONE : ReasonCode.REPLAYING_PARENT.of(done, total)));
-                }
-            }
-        };
     }
 
     private RunId run() {
@@ -229,6 +206,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else if (failure == null && !ended) {
             endAsked |= RunCommand.isEnd(asked.command());
             waiting.stash(asked);
+            if (endAsked) {
+                replay.cancel();
+            }
             endWithoutData();
             if (asked.command() instanceof RunCommand.Suspend && spec == null) {
                 // encoding examples and the reference pass can take hours, and the node's end has nothing to save
@@ -310,6 +290,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
     private Behavior<Message> onPostStop() {
+        replay.cancel();
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
@@ -366,6 +347,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     // ---- the data
 
     private Behavior<Message> onLooked(Looked looked) {
+        if (replay.wasCancelled()) {
+            endUnstarted();
+        }
         if (ended) {
             return this;
         }

@@ -113,9 +113,9 @@ final class RecipeAccess {
         Runnable check =
                 switch (use.purpose()) {
                     case DATA -> () -> reads.require(key, path);
-                    case MODEL -> () -> modelOrStep(key, path);
+                    case MODEL -> () -> model(key, withoutStep(key, path));
                     case FORKED_RUN -> () -> recordedRun(key, path, false);
-                    case SCORED_MODEL -> () -> scoredModel(key, path);
+                    case SCORED_MODEL -> () -> scoredModel(key, withoutStep(key, path));
                     case OPERATORS -> () -> operators(key, path);
                     case VERIFIED_RUN -> () -> recordedRun(key, path, true);
                     case HELD_CHECKPOINTS -> () -> heldCheckpoints(key, path);
@@ -124,12 +124,12 @@ final class RecipeAccess {
         check.run();
     }
 
-    /** A step of a run is replayed, with everything that the run names. */
-    private void modelOrStep(String key, Path path) {
+    /** The path itself, or the run of {@code RUN@STEP}. A step is replayed, so everything that the run names is checked. */
+    private Path withoutStep(String key, Path path) {
         // whether a folder exists is only revealed where the token may read
         Optional<StepName> step = StepName.of(path).filter(name -> reads.allows(name.run()));
         step.ifPresent(name -> recordedRun(key, name.run(), false));
-        model(key, step.map(StepName::run).orElse(path));
+        return step.map(StepName::run).orElse(path);
     }
 
     /** The tokenizer and the chat template of a checkpoint come from the run around it. */

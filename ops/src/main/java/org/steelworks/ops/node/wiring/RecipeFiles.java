@@ -54,10 +54,7 @@ public final class RecipeFiles {
         RecipeFiles files = new RecipeFiles(recipe, here);
         RunSpec spec = recipe.spec();
         if (spec.model() != null) {
-            String init = spec.model().init();
-            files.folder(
-                    "model.init",
-                    init == null ? null : StepName.folderOf(Path.of(init)).toString());
+            files.model("model.init", spec.model().init());
             files.folder("model.tokenizer", spec.model().tokenizer());
         }
         if (spec.data() != null) {
@@ -74,7 +71,7 @@ public final class RecipeFiles {
             files.cleaning(spec.prepare());
         }
         if (spec.evaluation() != null) {
-            files.folder("eval.model", spec.evaluation().model());
+            files.model("eval.model", spec.evaluation().model());
             files.folder("eval.tokenizer", spec.evaluation().tokenizer());
             files.folder("eval.data", spec.evaluation().data());
         }
@@ -92,6 +89,10 @@ public final class RecipeFiles {
         for (Missing one : ofStage) {
             missing.add(new Missing(one.problem().ofStage(number), one.ofData()));
         }
+    }
+
+    private void model(String key, String path) {
+        folder(key, path == null ? null : StepName.folderOf(Path.of(path)).toString());
     }
 
     private void folder(String key, String path) {
