@@ -520,12 +520,7 @@ final class RecipeKeys {
     }
 
     private static void eval() {
-        key(
-                "eval.model",
-                MODEL,
-                mustBeGiven(),
-                SCORING,
-                "Model to evaluate: a folder, hub name, checkpoint, run or RUN@STEP.");
+        key("eval.model", MODEL, mustBeGiven(), SCORING, "Model folder, hub name, checkpoint, run or RUN@STEP.");
         key(
                 "eval.tokenizer",
                 TOKENIZER,

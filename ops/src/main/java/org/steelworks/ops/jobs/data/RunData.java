@@ -42,8 +42,7 @@ public final class RunData implements AutoCloseable {
      */
     public static RunData open(RunSpec spec, Path dir) throws IOException {
         DataRecord known = RunDataFile.read(dir);
-        RunShards shards =
-                RunShards.open(RunDataState.request(new RunId("folder"), spec, dir, known), ShardCopies.NONE);
+        RunShards shards = shards(spec, dir, known);
         try {
             RunDataState book = RunDataState.of(spec, dir, known, shards.listing());
             RunData data = new RunData(book, shards);
@@ -52,6 +51,18 @@ public final class RunData implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             shards.close();
             throw e;
+        }
+    }
+
+    private static RunShards shards(RunSpec spec, Path dir, DataRecord known) throws IOException {
+        return RunShards.open(RunDataState.request(new RunId("folder"), spec, dir, known), ShardCopies.NONE);
+    }
+
+    /** The {@link #recipeDigest} alone, which needs neither the tokenizer nor the digest of an adapter's base. */
+    public static String recipeDigestOf(RunSpec spec, Path dir) throws IOException {
+        DataRecord known = RunDataFile.read(dir);
+        try (RunShards shards = shards(spec, dir, known)) {
+            return RunDataState.digest(spec, RunDataState.record(spec, dir, known, shards.listing()), shards.listing());
         }
     }
 

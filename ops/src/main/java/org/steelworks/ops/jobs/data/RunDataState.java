@@ -53,7 +53,7 @@ public final class RunDataState {
         this.validationBatches =
                 validation == null ? 0 : validation.batches(listing.validation().blocks());
         this.tokenizerDigest = tokenizerDigest;
-        this.recipeDigest = digest();
+        this.recipeDigest = digest(spec, record, listing);
         ModelSource model = spec.model();
         this.base = model.spec().hasLora()
                 ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
@@ -125,9 +125,12 @@ public final class RunDataState {
      */
     public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
         String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
+        return new RunDataState(spec, record(spec, dir, known, listing), listing, tokenizerDigest);
+    }
+
+    static RunDataFile record(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
         DataRecord record = known == null ? new DataRecord(listing.sets(), List.of()) : known;
-        RunDataFile file = RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
-        return new RunDataState(spec, file, listing, tokenizerDigest);
+        return RunDataFile.of(dir, weights(spec), spec.train().globalBatch(), record);
     }
 
     /** Weights of the sets that the run began with. */
@@ -206,7 +209,7 @@ public final class RunDataState {
                 base);
     }
 
-    private String digest() throws IOException {
+    static String digest(RunSpec spec, RunDataFile record, ShardListing listing) throws IOException {
         DataLedger first = record.firstLedger();
         Map<String, String> contents = new TreeMap<>();
         List<DataSpec.ShardSource> train = spec.data().train();

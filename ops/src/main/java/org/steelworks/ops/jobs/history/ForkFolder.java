@@ -143,9 +143,7 @@ final class ForkFolder {
         }
         if (replay.kept().isPresent() && parent.spec().kind().tunes()) {
             // a replay checks this itself; of pretraining, the start matters only as the base of an adapter
-            try (RunData data = RunData.open(parent.spec(), parent.dir())) {
-                StepReplay.requireSameStart(parent, data);
-            }
+            StepReplay.requireSameStart(parent, RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
         Fingerprint fingerprint = fork.step() == 0
                 ? replay.replay(listener, Replay::fingerprint)

@@ -85,8 +85,8 @@ public final class StepReplay {
     }
 
     /** Refuses a run whose starting model is not what it was. */
-    public static void requireSameStart(RecordedRun run, RunData data) throws IOException {
-        if (!data.recipeDigest().equals(digest(run))) {
+    public static void requireSameStart(RecordedRun run, String digestNow) throws IOException {
+        if (!digestNow.equals(digest(run))) {
             throw new IOException("the starting model or the validation data of " + run.dir()
                     + " changed after the run began, or its recipe was edited: restore what " + RunFolder.RECIPE
                     + " names");
@@ -103,7 +103,7 @@ public final class StepReplay {
         Fingerprint fingerprint = ReplayPlan.fingerprint(part, run.kept());
         try (RunData data = RunData.open(run.spec(), run.dir());
                 DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(fingerprint), 1))) {
-            requireSameStart(run, data);
+            requireSameStart(run, data.recipeDigest());
             return device.call("replay", () -> {
                 try (KernelLibrary library = KernelLibrary.open();
                         Replay replay = new Replay(library, run, data, base, fingerprint)) {
