@@ -46,6 +46,9 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** Rates are those for a model of this width. */
     private static final double BASE_WIDTH = 576;
 
+    /** If a model gives its greedy answer with this probability, most groups of samples have equal rewards. */
+    private static final double CONFIDENT = 0.9;
+
     enum Method {
         AUTO,
         LORA,
@@ -128,6 +131,15 @@ record FinetuneRule(Model model, Data data, Method method) {
         double validation = validationShare * step * shape.microBatch() / shape.rows();
         int batches = (int) Math.max(2, Math.min(200, MEASURING * budget / validation));
         return new Choice(shape, steps, rate, steps / 20, batches, reasons(how, shape, steps, steps == enough, step));
+    }
+
+    /**
+     * GRPO's sampling temperature.
+     *
+     * @param confidence the usual probability of the starting model's greedy answer
+     */
+    static double temperature(double confidence) {
+        return confidence >= CONFIDENT ? 2 : 1;
     }
 
     private Reasoned method(Machine machine) {

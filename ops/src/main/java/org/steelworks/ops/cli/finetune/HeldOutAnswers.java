@@ -38,8 +38,11 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** Room for the end token, and to see that an answer is too long. */
     private static final int SPARE_TOKENS = 8;
 
-    /** @param question its index among the held-out questions */
-    record Answer(int question, String text, int tokens) {}
+    /**
+     * @param question its index among the held-out questions
+     * @param probability that the model gives the whole answer
+     */
+    record Answer(int question, String text, int tokens, double probability) {}
 
     /** The starting model answers as many questions as fit into the time. */
     static HeldOutAnswers before(Path path, RunSpec run, List<ExampleSplit.Question> questions, double seconds)
@@ -89,6 +92,16 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                 .count();
     }
 
+    /** The median probability of the answers, or 0 if there are none. */
+    double confidence() {
+        return answers.stream()
+                .mapToDouble(Answer::probability)
+                .sorted()
+                .skip(answers.size() / 2)
+                .findFirst()
+                .orElse(0);
+    }
+
     private static LanguageModel load(Path path, RunSpec run) throws IOException {
         return LanguageModel.load(path, null, ModelDevice.cpu(run.cluster().threadsPerWorker()));
     }
@@ -119,7 +132,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             throws IOException, InterruptedException {
         TextGenerator texts = new TextGenerator(model);
         Set<Integer> stops = kind == RunKind.PRETRAIN ? texts.usualStops() : texts.chatStops();
-        Generator.Request request = new Generator.Request(maxTokens, Sampling.GREEDY, stops);
+        Generator.Request request = new Generator.Request(maxTokens, Sampling.GREEDY, stops, 0, -1);
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
         try (SharedGenerator generator = model.share(new SharedGenerator.Limits(BATCH, BATCH, Long.MAX_VALUE, 0))) {
@@ -135,7 +148,10 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                 for (Collected one : batch) {
                     int[] ids = one.await();
                     answers.add(new Answer(
-                            asked.get(answers.size()), model.tokenizer().decode(ids, true), ids.length));
+                            asked.get(answers.size()),
+                            model.tokenizer().decode(ids, true),
+                            ids.length,
+                            Math.exp(one.logProb)));
                 }
                 if (end <= SHOWN) {
                     // the first answers wait for the JIT compiler, so their time does not count
@@ -149,11 +165,13 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     private static final class Collected implements WritingListener {
         private final IntStream.Builder ids = IntStream.builder();
         private final CountDownLatch ended = new CountDownLatch(1);
+        private double logProb;
         private RuntimeException failure;
 
         @Override
         public boolean onToken(Completion.Token token) {
             ids.add(token.id());
+            logProb += token.alternatives().orElseThrow().logProb();
             return true;
         }
 

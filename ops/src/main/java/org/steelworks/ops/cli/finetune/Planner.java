@@ -219,7 +219,7 @@ final class Planner implements FinetuneRule.Machine {
         FinetuneRule rule =
                 rule(model, chats, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
-            limitCompletions(recipe, rule.longest(), lengths);
+            chooseSampling(recipe, rule.longest(), lengths);
         }
         return rule;
     }
@@ -238,11 +238,10 @@ final class Planner implements FinetuneRule.Machine {
             draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
         } else if (kind == RunKind.GRPO) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
-            // a model that was just fine-tuned hardly varies its answers, and a short run needs no reference pass to
-            // stay near it
+            // A short run needs no reference pass to stay near its start. An entropy bonus would be the whole gradient
+            // of a step with equal rewards, and Adam would scale it up to a full update.
             draft = draft.with("grpo.completions", COMPLETIONS)
-                    .with("grpo.temperature", 1.0)
-                    .with("grpo.entropy", 0.01)
+                    .with("grpo.entropy", 0.0)
                     .with("grpo.kl", 0.0);
             draft = builtIn
                     ? draft.with("grpo.reward.name", request.reward().get(0))
@@ -288,15 +287,23 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     /** The reference answers may be bare numbers, so the starting model's own answers show how long completions are. */
-    private void limitCompletions(Recipe recipe, int promptTokens, Lengths prompts)
+    private void chooseSampling(Recipe recipe, int promptTokens, Lengths prompts)
             throws IOException, InterruptedException {
         HubRecipes.download(command, recipe);
         RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .spec();
-        IntSummaryStatistics tokens =
-                FinetuneCommand.answersBefore(command, folder, run, request.seconds()).answers().stream()
-                        .mapToInt(HeldOutAnswers.Answer::tokens)
-                        .summaryStatistics();
+        HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, request.seconds());
+        double temperature = FinetuneRule.temperature(before.confidence());
+        if (temperature > 1) {
+            say.accept(String.format(
+                    Locale.ROOT,
+                    "Sample: at temperature %.0f, because the model hardly varies its answers and GRPO learns from differences",
+                    temperature));
+        }
+        draft = draft.with("grpo.temperature", temperature);
+        IntSummaryStatistics tokens = before.answers().stream()
+                .mapToInt(HeldOutAnswers.Answer::tokens)
+                .summaryStatistics();
         int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         draft = draft.with("grpo.new_tokens", Math.min(room, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
         probed = Stream.concat(

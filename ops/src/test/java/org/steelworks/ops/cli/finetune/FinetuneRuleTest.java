@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,20 @@ class FinetuneRuleTest {
 
         assertThat(choice.shape().length()).isLessThanOrEqualTo(512);
         assertThat(choice.reasons()).anyMatch(line -> line.contains("1.0 %") && line.contains("context is 2,048"));
+    }
+
+    @Test
+    void shouldRaiseTheTemperatureOnlyIfMostAnswersHardlyVary() {
+        assertThat(temperatureFor(0.99, 0.4, 0.97)).isEqualTo(2);
+        assertThat(temperatureFor(0.001, 0.99, 0.4)).isEqualTo(1);
+        assertThat(temperatureFor()).isEqualTo(1);
+    }
+
+    private static double temperatureFor(double... probabilities) {
+        List<HeldOutAnswers.Answer> answers = Arrays.stream(probabilities)
+                .mapToObj(probability -> new HeldOutAnswers.Answer(0, "", 1, probability))
+                .toList();
+        return FinetuneRule.temperature(new HeldOutAnswers(false, 1, answers).confidence());
     }
 
     @Test
