@@ -15,6 +15,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -52,7 +53,7 @@ public final class RunOrigin {
         if (!TuningStart.isCopied(dir)) {
             writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
         }
-        if (spec.objective().dpo() != null && !TuningRun.isMade(dir)) {
+        if (spec.kind() == RunKind.DPO && !TuningRun.isMade(dir)) {
             writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
         }
     }
