@@ -18,6 +18,7 @@ import org.steelworks.text.chat.ChatMlRule;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.SpelledTokens;
 import org.steelworks.text.chat.ToolSupport;
 import org.steelworks.text.chat.template.value.MarkedText;
@@ -129,13 +130,21 @@ public final class ChatPrompt {
      * @throws RefusedConversation as the other
      */
     public int[] ids(ChatRequest request) {
+        return tokens.cut(render(request)).stream()
+                .flatMapToInt(piece -> IntStream.of(
+                        piece.isLiteral() ? tokenizer.encodeLiterally(piece.text()) : tokenizer.encode(piece.text())))
+                .toArray();
+    }
+
+    /** Whether the template ends the prompt of this request inside a reasoning block. */
+    public boolean opensReasoning(ChatRequest request) {
+        MarkedText prompt = render(request);
+        return Reasoning.isOpenAfter(prompt.toString().substring(prompt.endOfMessages()));
+    }
+
+    private MarkedText render(ChatRequest request) {
         try {
-            return tokens.cut(format.render.apply(request)).stream()
-                    .flatMapToInt(piece -> IntStream.of(
-                            piece.isLiteral()
-                                    ? tokenizer.encodeLiterally(piece.text())
-                                    : tokenizer.encode(piece.text())))
-                    .toArray();
+            return format.render.apply(request);
         } catch (UnknownConstruct e) {
             throw new RefusedConversation("the model's chat template cannot render this conversation: " + e.getMessage()
                     + ", which is not supported");

@@ -8,8 +8,12 @@ import java.util.List;
  * @param role who speaks: system, user, assistant or another name without line breaks
  * @param content what is said, taken literally
  * @param calls functions that an assistant wants to be called
+ * @param reasoning what a template gets as {@code reasoning_content}, or empty
+ * @param callId the id of the call that a tool's result answers, or empty
+ * @param name the function that a tool's result comes from, or empty
  */
-public record ChatMessage(String role, String content, List<ToolCall> calls) {
+public record ChatMessage(
+        String role, String content, List<ToolCall> calls, String reasoning, String callId, String name) {
 
     public ChatMessage {
         if (role.isBlank() || role.indexOf('\n') >= 0) {
@@ -19,9 +23,24 @@ public record ChatMessage(String role, String content, List<ToolCall> calls) {
         calls = List.copyOf(calls);
     }
 
+    /** A turn with text and calls. */
+    public ChatMessage(String role, String content, List<ToolCall> calls) {
+        this(role, content, calls, "", "", "");
+    }
+
     /** A turn that is text alone. */
     public ChatMessage(String role, String content) {
         this(role, content, List.of());
+    }
+
+    /** The same message with another text. */
+    public ChatMessage withContent(String text) {
+        return new ChatMessage(role, text, calls, reasoning, callId, name);
+    }
+
+    /** The same message with other reasoning. */
+    public ChatMessage withReasoning(String text) {
+        return new ChatMessage(role, content, calls, text, callId, name);
     }
 
     /** All that is said, calls included. */

@@ -100,6 +100,9 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
             if (!message.calls().isEmpty()) {
                 fields.put("tool_calls", new TemplateValues(texts, keys).of(message.calls()));
             }
+            putText(fields, "reasoning_content", texts.apply(message.reasoning()));
+            putText(fields, "tool_call_id", texts.apply(message.callId()));
+            putText(fields, "name", texts.apply(message.name()));
             messages.add(fields);
         }
         TemplateValues given = new TemplateValues(MarkedText::ofMessage, keys);
@@ -111,6 +114,12 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
         values.put("tools", given.of(request.tools()));
         values.put("documents", null);
         return program.render(values, now);
+    }
+
+    private static void putText(Map<String, Object> fields, String key, MarkedText text) {
+        if (text.length() > 0) {
+            fields.put(key, text);
+        }
     }
 
     /** What it writes where the assistant is to speak; empty where it does not take the question that is tried. */

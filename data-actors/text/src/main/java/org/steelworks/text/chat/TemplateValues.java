@@ -45,6 +45,9 @@ record TemplateValues(Function<String, MarkedText> texts, Function<String, Marke
             function.put("name", texts.apply(call.name()));
             function.put("arguments", of(call.arguments()));
             Map<String, Object> fields = new LinkedHashMap<>();
+            if (!call.id().isEmpty()) {
+                fields.put("id", texts.apply(call.id()));
+            }
             fields.put("type", "function");
             fields.put("function", function);
             all.add(fields);

@@ -4,13 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 
 /**
- * An assistant's wish to have a function called.
+ * A function call that an assistant requests.
  *
  * @param arguments usually an object with the values by name
+ * @param id what the call's result refers to; empty if the call has no id
  */
-public record ToolCall(String name, JsonNode arguments) {
+public record ToolCall(String name, JsonNode arguments, String id) {
     private static final String BEGIN = "<tool_call>\n";
     private static final String END = "\n</tool_call>";
+
+    /** A call without an id. */
+    public ToolCall(String name, JsonNode arguments) {
+        this(name, arguments, "");
+    }
 
     /** The call as the text that an assistant says. */
     public String text() {

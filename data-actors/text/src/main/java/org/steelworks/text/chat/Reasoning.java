@@ -1,0 +1,33 @@
+package org.steelworks.text.chat;
+
+/**
+ * A model's output, divided into the reasoning block at its start and the answer after that block.
+ *
+ * @param text the reasoning without its tags and surrounding white space; empty if there is none
+ * @param answer empty if the block was never closed
+ */
+public record Reasoning(String text, String answer) {
+    public static final String OPEN = "<think>";
+    public static final String CLOSE = "</think>";
+
+    /** Whether a prompt ends by opening the block, so that the output starts inside it. */
+    public static boolean isOpenAfter(String prompt) {
+        return prompt.stripTrailing().endsWith(OPEN);
+    }
+
+    /** @param startsInside whether the prompt has opened the block */
+    public static Reasoning split(String output, boolean startsInside) {
+        String rest = output.stripLeading();
+        if (rest.startsWith(OPEN)) {
+            rest = rest.substring(OPEN.length());
+        } else if (!startsInside) {
+            return new Reasoning("", output);
+        }
+        int end = rest.indexOf(CLOSE);
+        return end < 0
+                ? new Reasoning(rest.strip(), "")
+                : new Reasoning(
+                        rest.substring(0, end).strip(),
+                        rest.substring(end + CLOSE.length()).stripLeading());
+    }
+}
