@@ -13,6 +13,8 @@ import java.util.List;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.TooLong;
 import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.Keyed;
+import org.steelworks.core.spec.Thinking;
 
 /** The part of {@link RecipeKeys} that describes the data of a fine-tuning run. */
 final class ExampleKeys {
@@ -52,6 +54,13 @@ final class ExampleKeys {
                 builtIn(null),
                 TUNING,
                 "System prompt for conversations that have none, in training and inference; null: the "
+                        + "template's default.");
+        key(
+                "data.thinking",
+                new ValueType.Choice(Keyed.keys(Thinking.class)),
+                builtIn("auto"),
+                TUNING,
+                "Whether a reasoning model is prompted to think, in training and inference; auto: the "
                         + "template's default.");
         key(
                 "data.special_in_text",

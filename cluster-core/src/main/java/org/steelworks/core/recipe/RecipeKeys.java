@@ -67,6 +67,7 @@ final class RecipeKeys {
     private static final Set<String> ONLY_WHERE_GIVEN = Set.of(
             "cluster.other_machines",
             "data.system",
+            "data.thinking",
             "checkpoint.every_minutes",
             "checkpoint.keep_every",
             "train.skip_samples",

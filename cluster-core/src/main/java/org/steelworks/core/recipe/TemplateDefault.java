@@ -6,6 +6,7 @@ import java.util.function.Function;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.Thinking;
 
 /**
  * The value of {@code data.template} in a recipe that does not give it: that of the starting model in a new run, and that of the
@@ -74,7 +75,9 @@ public final class TemplateDefault {
             template = templates.apply(start);
         } else if (before.kind().tunes()) {
             ExamplesSpec earlier = before.examples();
-            boolean isOwn = earlier.template().equals(ExamplesSpec.MODEL) || earlier.system() != null;
+            boolean isOwn = earlier.template().equals(ExamplesSpec.MODEL)
+                    || earlier.system() != null
+                    || earlier.thinking() != Thinking.AUTO;
             template = isOwn ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;
         } else {
             String tokenizer = start.tokenizer() != null

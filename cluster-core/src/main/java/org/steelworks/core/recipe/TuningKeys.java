@@ -10,6 +10,7 @@ import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.Thinking;
 
 /** What a recipe says of examples, pairs and prompts, and of what is learnt from them. */
 final class TuningKeys {
@@ -80,6 +81,7 @@ final class TuningKeys {
                 fields(values),
                 values.text("data.template"),
                 values.text("data.system"),
+                values.choice("data.thinking", Thinking.class),
                 values.text("data.special_in_text"),
                 tooLong(values.text("data.too_long")),
                 "apart".equals(values.text("data.packing")),

@@ -13,6 +13,7 @@ import java.util.Map;
  * @param fields the column or template of each role that the recipe maps; an empty text turns a role off
  * @param template word of {@link #TEMPLATES}
  * @param system system message of conversations that have none; null for that of the template
+ * @param thinking whether the prompts ask a reasoning model to think
  * @param specialInText word of {@link #SPECIAL_IN_TEXT}
  * @param tooLong what happens to an example that is too long
  * @param packed whether several short examples share a row, each on its own
@@ -27,6 +28,7 @@ public record ExamplesSpec(
         Map<FieldRole, String> fields,
         String template,
         String system,
+        Thinking thinking,
         String specialInText,
         TooLong tooLong,
         boolean packed,
@@ -105,6 +107,7 @@ public record ExamplesSpec(
                 Map.of(),
                 template,
                 null,
+                Thinking.AUTO,
                 specialInText,
                 cut ? TooLong.CUT : TooLong.DROP,
                 packed,
@@ -122,6 +125,7 @@ public record ExamplesSpec(
                 fields,
                 other,
                 system,
+                thinking,
                 specialInText,
                 tooLong,
                 packed,

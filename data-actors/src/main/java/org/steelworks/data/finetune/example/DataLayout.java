@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.pack.DocumentTexts;
 import org.steelworks.data.read.record.DamagedInput;
@@ -107,6 +108,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 fields,
                 ExamplesSpec.QWEN,
                 null,
+                Thinking.AUTO,
                 "text",
                 ExamplesSpec.TooLong.DROP,
                 false,

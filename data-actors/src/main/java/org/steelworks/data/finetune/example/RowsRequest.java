@@ -34,15 +34,16 @@ public record RowsRequest(
     /**
      * The chat template that the rows follow.
      *
-     * @throws InvalidTokenizer where the recipe asks for the model's and the model has none
+     * @throws InvalidTokenizer where the recipe asks for the model's and the model has none, or for thinking that it lacks
      */
     public ChatTemplateText template() throws IOException {
-        return TemplateRule.trained(
+        ChatTemplateText named = TemplateRule.trained(
                         examples.template(),
                         examples.system(),
                         own == null ? ChatTemplateText.in(tokenizer) : Optional.of(own))
                 .orElseThrow(() -> new InvalidTokenizer("tokenizer " + tokenizer
                         + " has no chat template; set data.template to qwen, or put the model's template into "
                         + "chat_template.jinja"));
+        return ThinkingRule.apply(named, examples.thinking(), "data.thinking");
     }
 }

@@ -15,6 +15,7 @@ import org.steelworks.core.spec.ExamplesSpec.TooLong;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** A recipe's data section, as tests vary it. */
@@ -50,6 +51,7 @@ final class Requests {
                         fields,
                         template,
                         null,
+                        Thinking.AUTO,
                         specialInText,
                         tooLong,
                         packed,

@@ -1,0 +1,94 @@
+package org.steelworks.data.finetune.example;
+
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.Thinking;
+import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+
+/**
+ * Turns thinking on or off by wrapping a chat template's Jinja text. The choice becomes the default of the variable
+ * {@code enable_thinking}, so a request or a later wrapper can override it.
+ */
+public final class ThinkingRule {
+    private static final String SWITCH = "enable_thinking";
+    /** The name of the switch in the templates of DeepSeek-V3.1 and Granite. */
+    private static final String OTHER_SWITCH = "thinking";
+
+    private static final String DEFAULT = "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
+
+    /** Captures the output, because a template may open the block after some roles only. */
+    private static final String CLOSING =
+            """
+            {%%- set rendered_chat %%}
+            %s{%% endset %%}
+            {{- rendered_chat }}
+            {%%- if add_generation_prompt and not enable_thinking %%}
+                {%%- if rendered_chat.rstrip().endswith('<think>') %%}{{- '\\n</think>\\n\\n' }}
+                {%%- elif not rendered_chat.rstrip().endswith('</think>') %%}{{- '<think>\\n\\n</think>\\n\\n' }}
+                {%%- endif %%}
+            {%%- endif %%}""";
+
+    private ThinkingRule() {}
+
+    /**
+     * The template with the choice as its default. A template without thinking is already off, and stays unchanged.
+     *
+     * @param setting the recipe key or option that made the choice, for messages
+     * @throws InvalidTokenizer if thinking is to be on and the template has no thinking
+     */
+    public static ChatTemplateText apply(ChatTemplateText template, Thinking thinking, String setting)
+            throws InvalidTokenizer {
+        if (thinking == Thinking.AUTO) {
+            return template;
+        }
+        Optional<String> switchable;
+        try {
+            switchable = withSwitch(template);
+        } catch (UnknownConstruct e) {
+            // the template is refused when it is used, with the construct's name
+            return template;
+        }
+        if (switchable.isEmpty() && thinking == Thinking.ON) {
+            throw new InvalidTokenizer(template.where() + ": " + setting + " is on, but this chat template has no"
+                    + " thinking to turn on; omit " + setting + ", or use a reasoning model with its own template");
+        }
+        return switchable
+                .map(text -> new ChatTemplateText(
+                        template.where() + " with " + setting + " " + thinking.key(),
+                        DEFAULT.formatted(SWITCH, thinking == Thinking.ON) + text,
+                        template.tokens()))
+                .orElse(template);
+    }
+
+    /** Jinja text that obeys {@code enable_thinking}; empty if the template has no thinking. */
+    private static Optional<String> withSwitch(ChatTemplateText template) {
+        String text = template.text();
+        OwnTemplate own = OwnTemplate.of(text, template.tokens());
+        if (obeys(own, SWITCH)) {
+            return Optional.of(text);
+        }
+        if (obeys(own, OTHER_SWITCH)) {
+            return Optional.of(DEFAULT.formatted(OTHER_SWITCH, SWITCH) + text);
+        }
+        boolean hasBlock = text.contains("<think>") || text.contains("</think>");
+        if (!hasBlock || own.beforeAnswer().contains("</think>")) {
+            return Optional.empty();
+        }
+        // Jinja drops one line break at the end of a template
+        return Optional.of(CLOSING.formatted(text.replaceFirst("\r?\n\\z", "")));
+    }
+
+    private static boolean obeys(OwnTemplate template, String variable) {
+        try {
+            return template.reactsTo(Map.of(variable, BooleanNode.TRUE))
+                    || template.reactsTo(Map.of(variable, BooleanNode.FALSE));
+        } catch (RefusedConversation e) {
+            return false;
+        }
+    }
+}
