@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -99,11 +100,15 @@ public record TrainedPrompt(ChatTemplateText template, ObjectNode generation) {
                 .file(EXAMPLES, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
     }
 
+    /** The token that ends an answer; empty if the tokenizer lacks it. */
+    public OptionalInt end(Tokenizer words) throws IOException {
+        return ChatPrompt.of(words, Optional.of(template)).end();
+    }
+
     /** What an export says of it, with the tokenizer in a folder. */
     public ModelUsage usage(Path tokenizer) throws IOException {
         try (Tokenizer words = Tokenizer.open(tokenizer)) {
-            int end = ChatPrompt.of(words, Optional.of(template))
-                    .end()
+            int end = end(words)
                     .orElseThrow(() -> new IOException(words + " lacks the token that ends an answer in "
                             + template.where() + ": give the tokenizer that the model was trained with"));
             String token = words.decode(new int[] {end}, false);

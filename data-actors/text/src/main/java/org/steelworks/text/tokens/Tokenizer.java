@@ -1,5 +1,6 @@
 package org.steelworks.text.tokens;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -117,6 +118,16 @@ public final class Tokenizer implements AutoCloseable {
         }
         Integer id = special().byText().get(text);
         return id == null ? OptionalInt.empty() : OptionalInt.of(id);
+    }
+
+    /** The token that ends a document: its {@code eos_token}, or else the special token that the model in its folder names. */
+    public OptionalInt endOfText() throws IOException {
+        if (special().eos().isPresent() || !folder.has("config.json")) {
+            return special().eos();
+        }
+        JsonNode named = folder.object("config.json").path("eos_token_id");
+        int id = (named.isArray() ? named.path(0) : named).asInt(-1);
+        return special().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
     }
 
     /** How many ids at the beginning are {@link #promptStart}: all of it, or 0. */

@@ -146,6 +146,7 @@ public final class PlanCommand implements Callable<Integer> {
         } else {
             PlanText.print(spec.commandLine().getOut(), plan);
         }
+        RecipeWarnings.printEndToken(read, spec.commandLine().getErr());
         RecipeWarnings.print(
                 read,
                 RecipeWarnings.here(read, count, lab ? 1 : machines),

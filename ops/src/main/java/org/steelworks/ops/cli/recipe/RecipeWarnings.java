@@ -17,6 +17,7 @@ import org.steelworks.ops.jobs.files.SettingsRule;
 import org.steelworks.ops.jobs.files.SettingsRule.Cpus;
 import org.steelworks.ops.jobs.files.SettingsRule.Warning;
 import org.steelworks.ops.jobs.finetune.ExampleCount;
+import org.steelworks.ops.jobs.finetune.UntrainedEnd;
 
 /** Prints what {@link SettingsRule} finds in a recipe and its stages, each with the place of its key. Waits for disks. */
 public final class RecipeWarnings {
@@ -46,6 +47,7 @@ public final class RecipeWarnings {
     public static void print(Recipe recipe, String job, JsonNode status, PrintWriter err) {
         if (recipe.spec().kind().trains()) {
             print(recipe, "", cluster(recipe.spec(), job, status), err);
+            printEndToken(recipe, err);
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             Recipe stage = recipe.stages().get(i);
@@ -53,6 +55,11 @@ public final class RecipeWarnings {
                 print(stage, "stages." + (i + 1) + ".", cluster(stage.spec(), job, status), err);
             }
         }
+    }
+
+    /** Warns of an end token that LoRA cannot learn. A run logs this itself, so only commands that do not show its log call this. */
+    public static void printEndToken(Recipe recipe, PrintWriter err) {
+        UntrainedEnd.warning(recipe.spec()).ifPresent(found -> print(recipe, "", found, err));
     }
 
     /** Cores are not idle where another job may take them. */
@@ -90,13 +97,17 @@ public final class RecipeWarnings {
                                 run.model().spec().hasLora()),
                         SettingsRule.idleCores(train, cpus))
                 .flatMap(Optional::stream)
-                .map(found -> new RecipeProblem(
+                .forEach(found -> print(recipe, prefix, found, err));
+    }
+
+    private static void print(Recipe recipe, String prefix, Warning found, PrintWriter err) {
+        err.println("warning: "
+                + new RecipeProblem(
                         RecipeProblem.Code.CONTRADICTION,
                         recipe.place(found.key()),
                         prefix + found.key(),
                         found.what(),
-                        found.hint()))
-                .forEach(problem -> err.println("warning: " + problem));
+                        found.hint()));
     }
 
     private static Optional<Warning> warmup(RunSpec run) {
