@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
 
@@ -59,6 +61,18 @@ public record ModelUsage(Chat chat, ObjectNode generation) {
             }
         }
         return generation;
+    }
+
+    /** The end tokens that generation settings list; none for null. */
+    public static List<Integer> endIds(ObjectNode generation) {
+        if (generation == null) {
+            return List.of();
+        }
+        JsonNode ends = generation.path(ENDS);
+        return (ends.isArray() ? StreamSupport.stream(ends.spliterator(), false) : Stream.of(ends))
+                .filter(end -> end.isInt() && end.intValue() >= 0)
+                .map(JsonNode::intValue)
+                .toList();
     }
 
     /** The text of {@code generation_config.json}: the learnt end token joins the other end tokens. */

@@ -50,6 +50,8 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
      * @param command program that gives rewards, with its arguments
      * @param seesAll whether the rule is given prompt and answer, as the original does, not the answer alone
      * @param confined whether {@code command} runs without the node's tokens; it is no part of the recipe or its digest
+     * @param listedEnds the end tokens of the starting model's generation settings that its tokenizer does not name. A run
+     *     records them when it starts
      */
     public record Grpo(
             int completions,
@@ -65,15 +67,51 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
             String reward,
             List<String> command,
             boolean seesAll,
-            boolean confined) {
+            boolean confined,
+            List<Integer> listedEnds) {
         /** Built-in rewards. */
         public static final List<String> REWARDS = List.of("gsm8k", "choice_zh", "choice_en");
 
         public Grpo {
             command = List.copyOf(command);
+            listedEnds = List.copyOf(listedEnds);
         }
 
-        private Grpo asConfined() {
+        /** The settings of a recipe, before the starting model is read. */
+        public Grpo(
+                int completions,
+                int promptTokens,
+                int newTokens,
+                double temperature,
+                double topP,
+                double clip,
+                double kl,
+                double entropy,
+                boolean scaled,
+                Mean mean,
+                String reward,
+                List<String> command,
+                boolean seesAll,
+                boolean confined) {
+            this(
+                    completions,
+                    promptTokens,
+                    newTokens,
+                    temperature,
+                    topP,
+                    clip,
+                    kl,
+                    entropy,
+                    scaled,
+                    mean,
+                    reward,
+                    command,
+                    seesAll,
+                    confined,
+                    List.of());
+        }
+
+        private Grpo with(boolean isConfined, List<Integer> ends) {
             return new Grpo(
                     completions,
                     promptTokens,
@@ -88,7 +126,8 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
                     reward,
                     command,
                     seesAll,
-                    true);
+                    isConfined,
+                    ends);
         }
     }
 
@@ -104,7 +143,11 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
 
     /** The same for a job of a token below the role admin. */
     ObjectiveSpec asConfined() {
-        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.asConfined());
+        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(true, grpo.listedEnds));
+    }
+
+    ObjectiveSpec withListedEnds(List<Integer> ends) {
+        return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(grpo.confined, ends));
     }
 
     /** The same for samples of another length. */

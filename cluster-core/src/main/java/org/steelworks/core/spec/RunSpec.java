@@ -1,5 +1,7 @@
 package org.steelworks.core.spec;
 
+import java.util.List;
+
 /**
  * A recipe, parsed and checked: the hyperparameters of a run. Whatever is in {@link #cluster()}, {@link #checkpoint()} or a
  * folder's name changes where and how fast it runs, never a bit of what it computes.
@@ -88,6 +90,11 @@ public record RunSpec(
     /** The same run as a job of a token below the role admin. */
     public RunSpec asConfined() {
         return objective == null ? this : with(model, data, train, examples, objective.asConfined());
+    }
+
+    /** The same fine-tuning run with {@link ObjectiveSpec.Grpo#listedEnds}. */
+    public RunSpec withListedEnds(List<Integer> ends) {
+        return with(model, data, train, examples, objective.withListedEnds(ends));
     }
 
     public RunSpec withTemplate(String template) {

@@ -222,6 +222,9 @@ public final class SpecDigest {
             grpo.put("reward", o.grpo().reward());
             o.grpo().command().stream().map(SpecDigest::withoutFolder).forEach(grpo.putArray("command")::add);
             grpo.put("sees_all", o.grpo().seesAll());
+            if (!o.grpo().listedEnds().isEmpty()) {
+                o.grpo().listedEnds().forEach(grpo.putArray("listed_ends")::add);
+            }
         }
         return out;
     }

@@ -1,8 +1,5 @@
 package org.steelworks.eval.inference;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,8 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
@@ -109,19 +104,10 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     private static List<Integer> endTokens(ModelFolder folder, Optional<TrainedPrompt> trained) throws IOException {
-        // Qwen2 exports list their BOS token there too, after which generation has never stopped here.
-        if (folder.spec().family().equals(ModelSpec.QWEN2)) {
-            return List.of();
-        }
-        Optional<ObjectNode> generation = folder.huggingFace().isPresent()
-                ? Optional.of(ModelUsage.generationOf(folder.huggingFace().get()))
-                : trained.map(TrainedPrompt::generation);
-        JsonNode ends =
-                generation.map(settings -> settings.path("eos_token_id")).orElse(MissingNode.getInstance());
-        return (ends.isArray() ? StreamSupport.stream(ends.spliterator(), false) : Stream.of(ends))
-                .filter(JsonNode::isInt)
-                .map(JsonNode::intValue)
-                .toList();
+        return ModelUsage.endIds(
+                folder.huggingFace().isPresent()
+                        ? ModelUsage.generationOf(folder.huggingFace().get())
+                        : trained.map(TrainedPrompt::generation).orElse(null));
     }
 
     /** The end tokens of its generation settings; Llama 3 has several. */

@@ -14,6 +14,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.eval.task.answer.Found;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.RewardRule;
@@ -27,6 +28,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class AnswerJudge implements RewardFunction {
     private final Path folder;
     private final boolean seesAll;
+    private final List<Integer> listedEnds;
     /** Null where a program rewards. */
     private final RewardRule rule;
     /** Null where a rule does. */
@@ -38,6 +40,7 @@ public final class AnswerJudge implements RewardFunction {
     AnswerJudge(ObjectiveSpec.Grpo settings, Path folder) {
         this.folder = folder;
         this.seesAll = settings.seesAll();
+        this.listedEnds = settings.listedEnds();
         boolean asked = !settings.command().isEmpty();
         this.rule = asked ? null : RewardRule.named(settings.reward());
         this.program = asked ? new RewardProgram(settings.command(), RewardProgram.LIMIT, settings.confined()) : null;
@@ -118,6 +121,7 @@ public final class AnswerJudge implements RewardFunction {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        ends.addAll(listedEnds);
         if (ends.isEmpty()) {
             throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
                     + " nor another token that ends an answer: set model.tokenizer to a tokenizer that has one");
@@ -130,6 +134,14 @@ public final class AnswerJudge implements RewardFunction {
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             return ends(folder, tokenizer);
         }
+    }
+
+    /** The end tokens of a new run's generation settings that workers do not find in the folder of its starting weights. */
+    static List<Integer> listedEnds(TrainedPrompt prompt, Path start) throws IOException {
+        Set<Integer> found = ends(start);
+        return ModelUsage.endIds(prompt.generation()).stream()
+                .filter(id -> !found.contains(id))
+                .toList();
     }
 
     /** The end token of a template counts only where the folder names it: runs of earlier versions must resume to the same bits. */

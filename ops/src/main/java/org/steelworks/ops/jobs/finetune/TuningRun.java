@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.finetune;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -48,8 +49,18 @@ public final class TuningRun {
      * What is kept of the making; paths as they were found.
      *
      * @param arithmetic of the stored reference values and of the first chapter; null in folders of earlier releases
+     * @param listedEnds more tokens that end a GRPO answer; a run that was stored without them resumes without them
      */
-    private record Made(String start, String tokenizer, RowsReport rows, Arithmetic arithmetic) {}
+    private record Made(
+            String start,
+            String tokenizer,
+            RowsReport rows,
+            Arithmetic arithmetic,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds) {
+        Made {
+            listedEnds = listedEnds == null ? List.of() : listedEnds;
+        }
+    }
 
     private TuningRun() {}
 
@@ -104,7 +115,8 @@ public final class TuningRun {
                         dir.resolve(AdaptedModel.START).toString(),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         made.rows(),
-                        made.arithmetic()));
+                        made.arithmetic(),
+                        made.listedEnds()));
     }
 
     private static void write(Path dir, Made made) throws IOException {
@@ -124,7 +136,9 @@ public final class TuningRun {
         }
         ExampleCounts counts = made(dir).rows().examples();
         return String.join("; ", counts.lines()) + lateWarning(spec) + "\n"
-                + String.join("\n", counts.input().lines());
+                + UntrainedEnd.warning(spec, dir)
+                        .map(found -> line(found) + "\n")
+                        .orElse("") + String.join("\n", counts.input().lines());
     }
 
     /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
@@ -136,8 +150,11 @@ public final class TuningRun {
                         .isPresent()) {
             return "";
         }
-        return "; warning: " + found.get().key() + ": " + found.get().what() + ". "
-                + found.get().hint();
+        return "; " + line(found.get());
+    }
+
+    private static String line(SettingsRule.Warning warning) {
+        return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
     }
 
     private static void make(RunSpec spec, Path dir, Path folder) throws IOException {
@@ -165,7 +182,8 @@ public final class TuningRun {
             // each step asks the reference itself
             rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
         }
-        write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST));
+        List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
+        write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
     }
 
@@ -180,12 +198,13 @@ public final class TuningRun {
                 spec.data().sequenceLength(),
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), made.rows().samples());
-        return spec.withRows(
-                here(made.start(), spec),
-                here(made.tokenizer(), spec),
-                data,
-                made.rows().sampleLength(),
-                steps);
+        return spec.withListedEnds(made.listedEnds())
+                .withRows(
+                        here(made.start(), spec),
+                        here(made.tokenizer(), spec),
+                        data,
+                        made.rows().sampleLength(),
+                        steps);
     }
 
     /** The recorded folder of a hub model moves with the cache, such as to another control node. */
