@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.Store;
 
@@ -15,7 +16,8 @@ import org.steelworks.checkpoint.store.Store;
  * @param title the model's name in the file
  * @param type of the matrices
  */
-public record GgufExport(String title, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
+public record GgufExport(
+        String title, ModelLicence licence, GgufArchitecture architecture, GgufVocabulary vocabulary, GgufType type) {
 
     private static final int QUANTIZATION_VERSION = 2;
 
@@ -77,6 +79,9 @@ public record GgufExport(String title, GgufArchitecture architecture, GgufVocabu
         GgufHeader header = new GgufHeader();
         header.putText("general.architecture", architecture.name());
         header.putText("general.name", title);
+        for (String key : List.of("license", "license_name", "license_link")) {
+            licence.value(key).ifPresent(value -> header.putText("general." + key.replace('_', '.'), value));
+        }
         header.putCount("general.file_type", type.fileCode());
         header.putCount("general.quantization_version", QUANTIZATION_VERSION);
         architecture.describe(header);

@@ -52,6 +52,11 @@ final class GgufHeader {
         values.forEach(this::text);
     }
 
+    void putFloats(String key, List<Float> values) {
+        array(key, FLOAT32, values.size());
+        values.forEach(value -> int32(Float.floatToRawIntBits(value)));
+    }
+
     void putIntegers(String key, List<Integer> values) {
         array(key, INT32, values.size());
         values.forEach(this::int32);

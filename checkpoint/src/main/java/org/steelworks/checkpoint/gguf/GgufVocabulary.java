@@ -3,20 +3,17 @@ package org.steelworks.checkpoint.gguf;
 import java.util.List;
 
 /**
- * A byte-level BPE tokenizer as llama.cpp reads it.
+ * A tokenizer as llama.cpp reads it.
  *
- * @param preTokenizer llama.cpp's name for the rule that splits text into words
  * @param tokens one for each row of the embedding
- * @param merges pairs with a space between, in order of rank
  * @param bos -1 if there is none
  * @param addBos whether a plain prompt starts with {@code bos}
  * @param ends distinct tokens that end generation. The first is the {@code eos_token} of the chat template
  * @param chatTemplate in Jinja, or null
  */
 public record GgufVocabulary(
-        String preTokenizer,
+        GgufSegmentation segmentation,
         List<Token> tokens,
-        List<String> merges,
         int bos,
         boolean addBos,
         List<Integer> ends,
@@ -28,12 +25,16 @@ public record GgufVocabulary(
     /** How llama.cpp treats a token. */
     public enum Kind {
         NORMAL(1),
+        /** SentencePiece's token for unknown text. */
+        UNKNOWN(2),
         /** A special token. */
         CONTROL(3),
         /** An added token that is not special. */
         USER_DEFINED(4),
         /** A row of a padded embedding. */
-        UNUSED(5);
+        UNUSED(5),
+        /** A SentencePiece token for one byte, such as {@code <0x0A>}. */
+        BYTE(6);
 
         private final int code;
 
@@ -50,14 +51,28 @@ public record GgufVocabulary(
         return ends.stream().skip(END_KEYS.size()).toList();
     }
 
-    void describe(GgufHeader header) {
-        header.putText(PREFIX + "model", "gpt2");
+    private void describeTokens(GgufHeader header, String model, String preTokenizer) {
+        header.putText(PREFIX + "model", model);
         header.putText(PREFIX + "pre", preTokenizer);
         header.putTexts(PREFIX + "tokens", tokens.stream().map(Token::text).toList());
         header.putIntegers(
                 PREFIX + "token_type",
                 tokens.stream().map(token -> token.kind().code).toList());
-        header.putTexts(PREFIX + "merges", merges);
+    }
+
+    void describe(GgufHeader header) {
+        if (segmentation instanceof GgufSegmentation.ByteLevel bytes) {
+            describeTokens(header, "gpt2", bytes.preTokenizer());
+            header.putTexts(PREFIX + "merges", bytes.merges());
+        } else if (segmentation instanceof GgufSegmentation.SentencePiece pieces) {
+            describeTokens(header, "llama", "default");
+            header.putFloats(PREFIX + "scores", pieces.scores());
+            header.putFlag(PREFIX + "add_space_prefix", pieces.spacePrefix());
+        }
+        int unknown = tokens.stream().map(Token::kind).toList().indexOf(Kind.UNKNOWN);
+        if (unknown >= 0) {
+            header.putCount(PREFIX + "unknown_token_id", unknown);
+        }
         if (bos >= 0) {
             header.putCount(PREFIX + "bos_token_id", bos);
         }

@@ -14,8 +14,9 @@ import org.steelworks.core.tensor.DType;
  * @param title name of the model
  * @param origin where the weights come from: lines such as {@code step 1000 of recipe …}
  * @param scores results of evaluations, maybe none
+ * @param licence inherited from the starting model; null for weights that were trained from a random start
  */
-public record ModelCard(String title, List<String> origin, List<Score> scores) {
+public record ModelCard(String title, List<String> origin, List<Score> scores, ModelLicence licence) {
     /** One result. */
     public record Score(String task, String metric, double value) {}
 
@@ -24,10 +25,20 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
         scores = List.copyOf(scores);
     }
 
+    /** The card of weights that were trained from a random start. */
+    public ModelCard(String title, List<String> origin, List<Score> scores) {
+        this(title, origin, scores, null);
+    }
+
+    ModelLicence licenceFor(ModelSpec spec) {
+        return licence == null ? ModelLicence.ofNewModel(spec) : licence;
+    }
+
     /** The text of {@code README.md}. */
     String text(ModelSpec spec, DType dtype, boolean tokenizer) {
         StringBuilder text = new StringBuilder(2048);
-        text.append(ModelFamilies.of(spec).exportsLicence() ? "---\nlicense: apache-2.0\n" : "---\n")
+        text.append("---\n")
+                .append(licenceFor(spec).metadata())
                 .append("library_name: transformers\npipeline_tag: text-generation\n")
                 .append("tags:\n- steelworks\n---\n\n# ")
                 .append(title)
@@ -40,9 +51,11 @@ public record ModelCard(String title, List<String> origin, List<Score> scores) {
     }
 
     /** The text of an adapter's {@code README.md}. */
-    String adapterText(LoraSpec lora, String base) {
+    String adapterText(ModelSpec spec, LoraSpec lora, String base) {
         StringBuilder text = new StringBuilder(2048);
-        text.append("---\nlibrary_name: peft\npipeline_tag: text-generation\ntags:\n- lora\n- steelworks\n---\n\n# ")
+        text.append("---\n")
+                .append(licenceFor(spec).metadata())
+                .append("library_name: peft\npipeline_tag: text-generation\ntags:\n- lora\n- steelworks\n---\n\n# ")
                 .append(title)
                 .append("\n\n");
         origin.forEach(line -> text.append("- ").append(line).append('\n'));

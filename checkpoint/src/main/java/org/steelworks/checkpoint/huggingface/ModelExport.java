@@ -132,7 +132,8 @@ public final class ModelExport {
             small.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
-        small.put("README.md", settings.card().adapterText(lora, baseName).getBytes(StandardCharsets.UTF_8));
+        small.put("README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
+        small.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files =
                 new ArrayList<>(List.of(PeftWeights.write(table, model.adapter(), ElementType.of(settings.dtype()))));
         small.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
@@ -193,9 +194,7 @@ public final class ModelExport {
         }
         String card = settings.card().text(spec, settings.dtype(), settings.tokenizer() != null);
         small.put("README.md", card.getBytes(StandardCharsets.UTF_8));
-        if (ModelFamilies.of(spec).exportsLicence()) {
-            small.put("LICENSE", Resources.bytes(ModelExport.class, "/export/LICENSE"));
-        }
+        small.putAll(settings.card().licenceFor(spec).files());
 
         ParameterTable table = ParameterTable.of(spec);
         ShardPlan plan = plan(table);

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.spec.AttentionSpec;
@@ -35,7 +36,7 @@ import org.steelworks.core.spec.RopeSpec;
 class GgufExportTest {
 
     private static final GgufVocabulary VOCABULARY = new GgufVocabulary(
-            "qwen2",
+            new GgufSegmentation.ByteLevel("qwen2", List.of("Ġ a")),
             List.of(
                     new Token("a", Kind.NORMAL),
                     new Token("Ġ", Kind.NORMAL),
@@ -43,7 +44,6 @@ class GgufExportTest {
                     new Token("<end>", Kind.CONTROL),
                     new Token("<think>", Kind.USER_DEFINED),
                     new Token("[PAD5]", Kind.UNUSED)),
-            List.of("Ġ a"),
             0,
             true,
             List.of(3, 4, 1, 2),
@@ -144,7 +144,7 @@ class GgufExportTest {
     }
 
     private GgufExport.Report write(ModelSpec spec, GgufType type, WeightSource weights) throws IOException {
-        return new GgufExport("tiny", GgufArchitecture.of(spec), VOCABULARY, type)
+        return new GgufExport("tiny", ModelLicence.NONE, GgufArchitecture.of(spec), VOCABULARY, type)
                 .write(weights, new DirectoryStore(folder), "out");
     }
 

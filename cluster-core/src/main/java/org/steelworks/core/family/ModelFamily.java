@@ -30,7 +30,7 @@ public abstract class ModelFamily {
         return architecture;
     }
 
-    /** Whether an export states Apache-2.0 as its licence. Weights of most families come with terms of their own. */
+    /** Whether the export of a model that was trained from a random start states Apache-2.0 as its licence. */
     public boolean exportsLicence() {
         return false;
     }

@@ -13,6 +13,7 @@ import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
@@ -108,7 +109,7 @@ public final class ExportCommand implements Callable<Integer> {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path words = tokenizer(model);
             String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
-            ModelCard card = ExportDetails.card(title, model, checkpoint, scoreFolders());
+            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint, scoreFolders());
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
             ModelExport export = new ModelExport(settings, usage(model, words));
@@ -145,7 +146,7 @@ public final class ExportCommand implements Callable<Integer> {
             model.notes().forEach(err::println);
             Path words = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-            GgufFiles files = GgufFiles.export(title, model, words, usage(model, words), type, out);
+            GgufFiles files = GgufFiles.export(title, licence(model), model, words, usage(model, words), type, out);
             files.notes().forEach(err::println);
             err.println("wrote " + files.bytes() + " bytes as " + type.key() + ", and " + files.modelfile()
                     + " for ollama create");
@@ -171,6 +172,10 @@ public final class ExportCommand implements Callable<Integer> {
         throw new CommandFailure(
                 CommandFailure.USAGE,
                 checkpoint + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
+    }
+
+    private ModelLicence licence(ModelFolder model) throws IOException {
+        return ExportDetails.licence(model, checkpoint, spec.commandLine().getErr()::println);
     }
 
     private List<Path> scoreFolders() {

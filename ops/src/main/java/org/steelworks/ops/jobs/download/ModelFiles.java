@@ -13,6 +13,7 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
@@ -21,6 +22,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.jobs.export.ExportDetails;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 
 /**
@@ -73,11 +75,16 @@ record ModelFiles(String title, DType dtype, DamagedCheckpoints damaged) {
             contents.note(into + ": the model has no tokenizer, because the job's folder has none");
             tokenizer = null;
         }
+        run.files(run.resolve(RunLicence.FOLDER), 1);
+        ModelLicence licence = RunLicence.insideRun(run.root(), model.spec()).orElseGet(() -> {
+            contents.note(into + ": " + ExportDetails.UNKNOWN_LICENCE);
+            return ModelLicence.NONE;
+        });
         ModelExport.Settings settings = new ModelExport.Settings(
                 dtype,
                 ModelExport.DEFAULT_SHARD_BYTES,
                 tokenizer,
-                ExportDetails.card(title, model, run.root(), List.of(run.root())));
+                ExportDetails.card(title, licence, model, run.root(), List.of(run.root())));
         String identity = identity(checkpoint);
         WeightSource weights = (parameter, first, out) -> {
             try {

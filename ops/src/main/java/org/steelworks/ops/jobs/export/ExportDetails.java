@@ -6,13 +6,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunLicence;
 
 /** The choices that every export makes in the same way. Blocks on the disk. */
 public final class ExportDetails {
@@ -20,6 +26,10 @@ public final class ExportDetails {
     public static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "tokenizer_config.json");
     /** The same for a tokenizer in the older format. */
     private static final List<String> OLDER = List.of("vocab.json", "merges.txt", "tokenizer_config.json");
+
+    public static final String UNKNOWN_LICENCE =
+            "the export states no licence, because that of the starting model was not found:"
+                    + " add it before you publish the model";
 
     private ExportDetails() {}
 
@@ -42,12 +52,36 @@ public final class ExportDetails {
     }
 
     /**
+     * The licence that an export inherits. If it is unknown, the export states none and {@code notes} is told.
+     *
+     * @param path the folder that the model was opened from
+     */
+    public static ModelLicence licence(ModelFolder model, Path path, Consumer<String> notes) throws IOException {
+        Optional<ModelLicence> found;
+        // a run records its licence, but a PEFT folder and a checkpoint outside its run only lead to their base
+        if (model.source() instanceof AdaptedModel adapted
+                && (PeftConfig.isIn(path)
+                        || FolderRecipe.recorded(RunFolder.of(path)).isEmpty())) {
+            ModelLicence adapter = ModelLicence.read(path);
+            found = RunLicence.find(adapted.base().folder(), model.spec(), false)
+                    .map(base -> base.withAdapter(adapter));
+        } else {
+            found = RunLicence.find(path, model.spec(), false);
+        }
+        if (found.isEmpty()) {
+            notes.accept(UNKNOWN_LICENCE);
+        }
+        return found.orElse(ModelLicence.NONE);
+    }
+
+    /**
      * The model card.
      *
      * @param run the folder that the model was opened from; its ledger, if it has one, names the run's chapters
      * @param scores folders that are searched for evaluation results of these weights
      */
-    public static ModelCard card(String title, ModelFolder model, Path run, List<Path> scores) throws IOException {
+    public static ModelCard card(String title, ModelLicence licence, ModelFolder model, Path run, List<Path> scores)
+            throws IOException {
         List<String> origin = new ArrayList<>(List.of(model.origin()));
         Path folder = model.huggingFace().isPresent() ? run : RunFolder.of(run);
         if (Files.isRegularFile(folder.resolve(StepLedgerFile.FILE))) {
@@ -62,6 +96,6 @@ public final class ExportDetails {
                         .forEach(origin::add);
             }
         }
-        return new ModelCard(title, origin, ModelScores.of(model, scores));
+        return new ModelCard(title, origin, ModelScores.of(model, scores), licence);
     }
 }

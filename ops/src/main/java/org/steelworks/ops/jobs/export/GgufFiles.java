@@ -3,6 +3,8 @@ package org.steelworks.ops.jobs.export;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import org.steelworks.checkpoint.gguf.GgufArchitecture;
 import org.steelworks.checkpoint.gguf.GgufExport;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -49,7 +52,13 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
      * @throws FormatException if llama.cpp cannot run the model or its tokenizer
      */
     public static GgufFiles export(
-            String title, ModelFolder model, Path tokenizer, ModelUsage usage, GgufType type, Path target)
+            String title,
+            ModelLicence licence,
+            ModelFolder model,
+            Path tokenizer,
+            ModelUsage usage,
+            GgufType type,
+            Path target)
             throws IOException {
         ModelSpec spec = model.spec();
         GgufArchitecture architecture = GgufArchitecture.of(spec);
@@ -65,15 +74,18 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                     + " choose another name for --out");
         }
         GgufTokenizer words = GgufTokenizer.read(tokenizer, spec, usage);
-        byte[] text = modelfile(name, words, usage.generation()).getBytes(StandardCharsets.UTF_8);
+        List<String> notes = new ArrayList<>(words.notes());
+        byte[] text = (modelfile(name, words, usage.generation()) + licenceCommands(licence, notes))
+                .getBytes(StandardCharsets.UTF_8);
         Path modelfile = modelfilePath(file, text);
 
         Store store = new DirectoryStore(file.getParent());
         store.makeFolder("");
-        GgufExport.Report report =
-                new GgufExport(title, architecture, words.vocabulary(), type).write(model.source(), store, name);
+        GgufExport.Report report = new GgufExport(title, licence, architecture, words.vocabulary(), type)
+                .write(model.source(), store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
-        return new GgufFiles(file, modelfile, report.bytes(), notes(spec, words, report));
+        notes.addAll(notes(spec, words, report));
+        return new GgufFiles(file, modelfile, report.bytes(), notes);
     }
 
     /** An existing Modelfile may belong to another export or have the user's changes, so it is never replaced. */
@@ -125,6 +137,27 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         // Ollama's own default would change the answers of a model that was trained without a penalty
         return text + "PARAMETER repeat_penalty "
                 + settings.path("repetition_penalty").asDouble(1) + "\n";
+    }
+
+    /** A Modelfile has no escapes: three quotation marks would end the text, and Ollama drops invisible characters. */
+    private static String licenceCommands(ModelLicence licence, List<String> notes) {
+        StringBuilder commands = new StringBuilder();
+        licence.files().forEach((name, bytes) -> {
+            try {
+                String text = StandardCharsets.UTF_8
+                        .newDecoder()
+                        .decode(ByteBuffer.wrap(bytes))
+                        .toString()
+                        .replaceAll("\\R", "\n")
+                        .replaceAll("[\\p{C}\\p{Z}&&[^\\n\\t]]", " ")
+                        .replace("\"\"\"", "'''");
+                commands.append("LICENSE \"\"\"\n").append(text.stripTrailing()).append("\n\"\"\"\n");
+            } catch (CharacterCodingException e) {
+                notes.add("the Modelfile leaves out " + name
+                        + ", which is not UTF-8 text: distribute that file with the model");
+            }
+        });
+        return commands.toString();
     }
 
     private static List<String> notes(ModelSpec spec, GgufTokenizer words, GgufExport.Report report) {

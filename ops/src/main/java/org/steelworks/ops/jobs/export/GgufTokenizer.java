@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.steelworks.checkpoint.gguf.GgufSegmentation;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
@@ -34,8 +35,9 @@ import org.steelworks.text.tokens.TokenizerDefinition;
  * A tokenizer and its chat format in the forms that llama.cpp and Ollama read.
  *
  * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
+ * @param notes where llama.cpp or Ollama will differ, a sentence each
  */
-record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate) {
+record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate, List<String> notes) {
 
     /**
      * Reads a tokenizer's folder.
@@ -44,7 +46,6 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate)
      */
     static GgufTokenizer read(Path folder, ModelSpec spec, ModelUsage usage) throws IOException {
         TokenizerDefinition definition = TokenizerDefinition.read(folder);
-        String preTokenizer = PreTokenizerRule.name(definition.frame(), folder);
         if (!definition.merges().isAllPairs()) {
             throw PreTokenizerRule.refusal(folder, "its merges are not all pairs of tokens without spaces");
         }
@@ -52,6 +53,15 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate)
         List<String> merges = IntStream.range(0, definition.merges().size())
                 .mapToObj(definition.merges()::text)
                 .toList();
+        List<String> notes = new ArrayList<>();
+        GgufSegmentation segmentation;
+        if (SentencePieceRule.applies(definition.frame())) {
+            SentencePieceRule rule = new SentencePieceRule(definition.frame(), folder, notes::add);
+            tokens = rule.classify(tokens);
+            segmentation = rule.segmentation(tokens, merges);
+        } else {
+            segmentation = new GgufSegmentation.ByteLevel(PreTokenizerRule.name(definition.frame(), folder), merges);
+        }
         try (Tokenizer words = Tokenizer.open(folder)) {
             int[] start = words.promptStart();
             if (start.length > 1) {
@@ -64,9 +74,9 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate)
             String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
             return new GgufTokenizer(
-                    new GgufVocabulary(preTokenizer, tokens, merges, bos, start.length == 1, ends, jinja),
-                    program.flatMap(
-                            own -> OllamaTemplate.of(own, addedBos, LocalDateTime.now(ZoneId.systemDefault()))));
+                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, ends, jinja),
+                    program.flatMap(own -> OllamaTemplate.of(own, addedBos, LocalDateTime.now(ZoneId.systemDefault()))),
+                    notes);
         }
     }
 

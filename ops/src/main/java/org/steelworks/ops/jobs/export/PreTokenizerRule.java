@@ -47,19 +47,17 @@ final class PreTokenizerRule {
                 + ": export without --format gguf, and run the model with steel serve or transformers");
     }
 
-    private String name(JsonNode definition) {
+    /** Refuses the options that llama.cpp has for no kind of BPE. */
+    static void requirePlainBpe(JsonNode definition, Path folder) {
+        new PreTokenizerRule(folder).requirePlainBpe(definition);
+    }
+
+    private void requirePlainBpe(JsonNode definition) {
         JsonNode model = definition.path("model");
-        List<JsonNode> steps = steps(definition.path("pre_tokenizer"), "pretokenizers");
-        require(type(model).equals("BPE"), "its model is " + type(model) + ", and only byte-level BPE is supported");
-        require(
-                !steps.isEmpty() && type(steps.get(steps.size() - 1)).equals("ByteLevel"),
-                "it is not byte-level BPE (its pre_tokenizer does not end with ByteLevel)");
+        require(type(model).equals("BPE"), "its model is " + type(model) + ", and only BPE is supported");
         require(model.path("dropout").asDouble(0) == 0, "llama.cpp has no BPE dropout");
         for (String affix : List.of("continuing_subword_prefix", "end_of_word_suffix")) {
             require(!model.hasNonNull(affix) || model.get(affix).asText().isEmpty(), "llama.cpp has no " + affix);
-        }
-        for (JsonNode normalizer : steps(definition.path("normalizer"), "normalizers")) {
-            require(type(normalizer).equals("NFC"), "llama.cpp does not apply its normalizer " + type(normalizer));
         }
         for (JsonNode token : definition.path("added_tokens")) {
             for (String flag : List.of("lstrip", "rstrip", "single_word")) {
@@ -68,6 +66,20 @@ final class PreTokenizerRule {
                         "GGUF cannot store the setting " + flag + " of its token " + token.path("content"));
             }
         }
+    }
+
+    private String name(JsonNode definition) {
+        JsonNode model = definition.path("model");
+        List<JsonNode> steps = steps(definition.path("pre_tokenizer"), "pretokenizers");
+        requirePlainBpe(definition);
+        require(
+                !steps.isEmpty() && type(steps.get(steps.size() - 1)).equals("ByteLevel"),
+                "it is not byte-level BPE (its pre_tokenizer does not end with ByteLevel) or SentencePiece BPE");
+
+        for (JsonNode normalizer : steps(definition.path("normalizer"), "normalizers")) {
+            require(type(normalizer).equals("NFC"), "llama.cpp does not apply its normalizer " + type(normalizer));
+        }
+
         List<String> patterns = steps.stream().flatMap(this::pattern).toList();
         boolean ignoreMerges = model.path("ignore_merges").asBoolean();
         String name = NAMES.get(new Behaviour(patterns, ignoreMerges));
@@ -97,7 +109,7 @@ final class PreTokenizerRule {
     }
 
     /** The steps of a part, with sequences flattened. */
-    private static List<JsonNode> steps(JsonNode part, String listKey) {
+    static List<JsonNode> steps(JsonNode part, String listKey) {
         List<JsonNode> steps = new ArrayList<>();
         if (type(part).equals("Sequence")) {
             part.path(listKey).forEach(inner -> steps.addAll(steps(inner, listKey)));

@@ -9,6 +9,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.StepName;
@@ -17,6 +18,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.StartingModel;
 
 /** The weights that a fine-tuning run begins with. Blocks on the disk. */
@@ -81,7 +83,11 @@ public final class TuningStart {
         Path copy = run.resolve(FOLDER);
         if (!Files.isRegularFile(copy.resolve(CONFIG))) {
             try (ModelFolder folder = ModelFolder.open(StepName.of(init).isPresent() ? run.resolve(STEP) : init)) {
-                ModelCard card = new ModelCard(FOLDER, List.of(folder.origin()), List.of());
+                ModelCard card = new ModelCard(
+                        FOLDER,
+                        List.of(folder.origin()),
+                        List.of(),
+                        RunLicence.kept(run).orElse(ModelLicence.NONE));
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
                                 usage)

@@ -28,6 +28,7 @@ import org.steelworks.core.spec.ModelSource;
 import org.steelworks.ops.jobs.data.RunData;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.jobs.finetune.TuningRun;
@@ -96,6 +97,7 @@ final class ForkFolder {
                         RunFolder.RECIPE,
                         RunDataFile.FILE,
                         RunTokenizer.FOLDER,
+                        RunLicence.FOLDER,
                         TuningRun.FOLDER,
                         AdaptedModel.START)
                 .map(dir::resolve);
@@ -166,6 +168,7 @@ final class ForkFolder {
         List<String> options = new ArrayList<>();
         ModelSource model = parent.spec().model();
         StepFiles.copyTokenizer(parent, dir);
+        RunLicence.keep(RunLicence.kept(parent.dir()), dir);
         if (model.tokenizer() != null) {
             options.add(option("model.tokenizer", RunTokenizer.FOLDER));
         }

@@ -15,10 +15,12 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.finetune.TuningStart;
 import org.steelworks.ops.jobs.verify.RecordedRun;
@@ -27,14 +29,15 @@ import org.steelworks.ops.jobs.verify.StepReplay;
 
 /**
  * Gives a new run what it takes from another run: the state of a fork, or the weights of {@code RUN@STEP} as its start or
- * DPO reference. Blocks on the disk, and for as long as a replay takes. Each method may be repeated after a crash.
+ * DPO reference. It also copies the starting model's licence.
+ * Blocks on the disk, and for as long as a replay takes. Each method may be repeated after a crash.
  */
 public final class RunOrigin {
 
     private RunOrigin() {}
 
     /**
-     * Does nothing for other recipes, and for a run that has begun.
+     * Does nothing for a run that has begun.
      *
      * @param dir the run's folder, absolute
      * @param confined whether a reward program runs without the node's tokens
@@ -52,6 +55,12 @@ public final class RunOrigin {
         }
         if (!TuningStart.isCopied(dir)) {
             writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
+            ModelSource model = spec.model();
+            RunLicence.keep(
+                    model.init() == null
+                            ? Optional.empty()
+                            : RunLicence.find(Path.of(model.init()), model.spec(), confined),
+                    dir);
         }
         if (spec.kind() == RunKind.DPO && !TuningRun.isMade(dir)) {
             writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);

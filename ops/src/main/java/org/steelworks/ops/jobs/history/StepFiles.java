@@ -15,6 +15,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.verify.RecordedRun;
@@ -57,6 +58,7 @@ public final class StepFiles {
             throws IOException {
         writeCheckpoint(replay, folder.resolve(CheckpointLocation.FOLDER), listener);
         copyTokenizer(run, folder);
+        RunLicence.keep(RunLicence.kept(run.dir()), folder);
         if (run.spec().kind().tunes()) {
             FileCopies.model(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER), true);
         }

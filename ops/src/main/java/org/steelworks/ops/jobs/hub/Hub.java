@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
@@ -134,7 +135,14 @@ public final class Hub implements HubModels {
         HubName name = commit.name();
         Set<String> listed = commit.fileNames();
         List<String> small = RepositoryFiles.small(part, whole);
-        download(commit, small.stream().filter(listed::contains).toList());
+        Stream<String> licences = small.contains(ModelLicence.FILE)
+                ? listed.stream().filter(ModelLicence::isLicenceFile)
+                : Stream.empty();
+        download(
+                commit,
+                Stream.concat(small.stream().filter(listed::contains), licences)
+                        .distinct()
+                        .toList());
         for (String file : small) {
             if (!listed.contains(file)) {
                 cache(name).markAbsent(name, file);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
@@ -49,7 +50,7 @@ public final class RepositoryFiles {
         }
         if (part == HubPart.MODEL) {
             files.add("generation_config.json");
-            files.addAll(whole ? List.of(INDEX) : List.of());
+            files.addAll(whole ? List.of(INDEX, ModelLicence.CARD, ModelLicence.FILE) : List.of());
         }
         return files;
     }

@@ -7,6 +7,7 @@ import java.util.List;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.model.ParameterInit;
@@ -48,7 +49,7 @@ final class UntrainedFolder {
         Path file = model.resolveSibling("model.gguf");
         if (!Files.exists(file)) {
             try (ModelFolder opened = ModelFolder.open(model)) {
-                GgufFiles.export("model", opened, model, ModelUsage.PRETRAINED, GgufType.F32, file);
+                GgufFiles.export("model", ModelLicence.NONE, opened, model, ModelUsage.PRETRAINED, GgufType.F32, file);
             }
         }
         return file;

@@ -33,6 +33,7 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 
@@ -132,7 +133,7 @@ final class RecipeAccess {
         return step.map(StepName::run).orElse(path);
     }
 
-    /** The tokenizer and the chat template of a checkpoint come from the run around it. */
+    /** The tokenizer, the licence and the chat template of a checkpoint come from the run around it. */
     private void model(String key, Path path) {
         existing(key, path);
         if (PeftConfig.isIn(path)) {
@@ -144,6 +145,7 @@ final class RecipeAccess {
         }
         checkpointBases(key, path);
         for (Path run : around(path)) {
+            ifPresent(key, run.resolve(RunLicence.FOLDER));
             // the folder that a recipe names as its tokenizer may have any name
             if (run.equals(path.getParent()) || Files.exists(run.resolve(RunTokenizer.FOLDER))) {
                 Stream.of(RunTokenizer.FOLDER, PROMPT, ROWS).forEach(name -> ifPresent(key, run.resolve(name)));

@@ -94,8 +94,17 @@ class HubTest {
     void fillsTheCacheOfHuggingFaceHubWithModelFilesOnly(Style style) throws IOException {
         server.style = style;
         files.put("special_tokens_map.json", "{}\n".getBytes(UTF_8));
+        for (String licence : List.of("README.md", "LICENSE.txt", "USE_POLICY.md")) {
+            files.put(licence, licence.getBytes(UTF_8));
+        }
         Map<String, byte[]> all = new TreeMap<>(files);
-        for (String other : List.of("modeling.py", "pytorch_model.bin", "consolidated.safetensors", "../out.json")) {
+        for (String other : List.of(
+                "modeling.py",
+                "license.py",
+                "../LICENSE",
+                "pytorch_model.bin",
+                "consolidated.safetensors",
+                "../out.json")) {
             all.put(other, other.getBytes(UTF_8));
         }
         server.push("main", FIRST, all);

@@ -1,0 +1,23 @@
+package org.steelworks.checkpoint.gguf;
+
+import java.util.List;
+
+/** How llama.cpp splits text into the tokens of a vocabulary. */
+public sealed interface GgufSegmentation {
+
+    /**
+     * Byte-level BPE.
+     *
+     * @param preTokenizer llama.cpp's name for the rule that splits text into words
+     * @param merges pairs with a space between, in order of rank
+     */
+    record ByteLevel(String preTokenizer, List<String> merges) implements GgufSegmentation {}
+
+    /**
+     * SentencePiece BPE, which repeatedly joins the two neighbours that form the token with the highest score.
+     *
+     * @param scores one for each token
+     * @param spacePrefix whether a space is added at the start of a text and after each added token
+     */
+    record SentencePiece(List<Float> scores, boolean spacePrefix) implements GgufSegmentation {}
+}
