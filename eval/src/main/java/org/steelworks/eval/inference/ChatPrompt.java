@@ -39,7 +39,7 @@ public final class ChatPrompt {
     private final OptionalInt end;
 
     /** @param template the Jinja source, or empty */
-    private record Format(Function<ChatRequest, MarkedText> render, Optional<CallFormat> calls, String template) {}
+    private record Format(Function<ChatRequest, MarkedText> render, List<CallFormat> calls, String template) {}
 
     private ChatPrompt(Tokenizer tokenizer, Format format, SpelledTokens tokens, OptionalInt end) {
         this.tokenizer = tokenizer;
@@ -84,7 +84,7 @@ public final class ChatPrompt {
         Integer end = tokenizer.special().byText().get(tokens.first(own.behindAnswer()));
         return new ChatPrompt(
                 tokenizer,
-                new Format(program, support.calling(), text.get().text()),
+                new Format(program, support.formats(), text.get().text()),
                 tokens,
                 end == null ? tokenizer.special().eos() : OptionalInt.of(end));
     }
@@ -110,7 +110,7 @@ public final class ChatPrompt {
         int[] end = tokenizer.encode(ChatTemplate.END);
         return new ChatPrompt(
                 tokenizer,
-                new Format(render, Optional.of(CallFormat.PLAIN), template),
+                new Format(render, List.of(CallFormat.PLAIN), template),
                 new SpelledTokens(special),
                 end.length == 1 ? OptionalInt.of(end[0]) : OptionalInt.empty());
     }
@@ -156,9 +156,14 @@ public final class ChatPrompt {
         return end;
     }
 
-    /** How the model writes a tool call; empty if its template has a format that cannot be parsed. */
-    public Optional<CallFormat> callFormat() {
+    /** How the model may write tool calls; empty if its template has a format that cannot be parsed. */
+    public List<CallFormat> callFormats() {
         return format.calls;
+    }
+
+    /** Whether the template's source has a tag of reasoning. */
+    public boolean hasReasoningTags() {
+        return format.template.contains(Reasoning.OPEN) || format.template.contains(Reasoning.CLOSE);
     }
 
     /** Whether the template's source names a variable. */

@@ -152,7 +152,9 @@ class ChatPromptTest {
         assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
                 .isEqualTo(
                         "[{\"k\": \"f\"}][user]Q[assistant]<call>{\"name\": \"f\", \"arguments\": {\"k\": 1}}</call>[tool]R");
-        assertThat(prompt.callFormat()).contains(new CallFormat("<call>{\"name\": ", ", \"arguments\": ", "}</call>"));
+        assertThat(prompt.callFormats())
+                .containsExactly(new CallFormat(
+                        "<call>{\"name\": ", ", \"arguments\": ", "}</call>", "}</call><call>{\"name\": "));
         assertThat(prompt.ids(roundTrip("<|im_start|>"))).doesNotContain(START);
     }
 
@@ -165,7 +167,7 @@ class ChatPromptTest {
                 .startsWith("[user]# Tools\n\n<tools>\n{\"k\":\"f\"}\n</tools>")
                 .endsWith("\n\nQ[assistant]<tool_call>\n{\"name\":\"f\",\"arguments\":{\"k\":1}}\n</tool_call>"
                         + "[user]<tool_response>\nR\n</tool_response>");
-        assertThat(prompt.callFormat()).contains(CallFormat.PLAIN);
+        assertThat(prompt.callFormats()).containsExactly(CallFormat.PLAIN);
     }
 
     @Test

@@ -45,8 +45,10 @@ final class Answer {
     void begin(Choice.Reader reader) {
         long seed = order.wishes().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
-        Optional<CallFormat> calls = order.tools().callable().isEmpty() ? Optional.empty() : model.callFormat();
-        Set<Integer> tags = calls.isPresent() || order.grammar().isPresent() ? model.callTags() : Set.of();
+        List<CallFormat> calls = order.tools().callable().isEmpty() ? List.of() : model.callFormats();
+        Set<Integer> tags = !calls.isEmpty() || !order.grammars().isEmpty()
+                ? model.tags()
+                : order.reasoning().isPresent() ? model.reasoningTags() : Set.of();
         for (int number = 0; number < order.answers(); number++) {
             int[] prompt = order.prompts().get(number / order.wishes().choices());
             boolean continues =
@@ -59,7 +61,8 @@ final class Answer {
                     tags,
                     order.wishes().stops(),
                     order.alternatives() >= 0,
-                    calls.isEmpty() ? reader : new CallReader(number, order.tools(), calls.get(), reader)));
+                    order.reasoning(),
+                    calls.isEmpty() ? reader : new CallReader(number, order.tools(), calls, reader)));
         }
         for (int number = 0; number < choices.size(); number++) {
             begin(number, seed + number % order.wishes().choices());
@@ -86,7 +89,9 @@ final class Answer {
                 stops,
                 order.alternatives(),
                 scored ? order.alternatives() : -1,
-                order.grammar().map(grammar -> new GrammarFilter(grammar, model, stops)));
+                order.grammars().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new GrammarFilter(order.grammars(), model, stops)));
         WritingListener listener = scored ? new Echoing(choice, prompt) : choice;
         try {
             model.generator().begin(prompt, request, listener, () -> ended || gone.getAsBoolean());

@@ -9,9 +9,10 @@ interface AnswerFormat {
     /**
      * One whole answer.
      *
+     * @param reasoning empty unless it is returned separately
      * @param tokens empty where nobody asked for probabilities
      */
-    record Text(String text, List<WrittenToken> tokens, List<Call> calls, String reason) {}
+    record Text(String text, String reasoning, List<WrittenToken> tokens, List<Call> calls, String reason) {}
 
     /**
      * A tool call of an answer.
@@ -26,6 +27,11 @@ interface AnswerFormat {
 
     /** An event with more of an answer. */
     ObjectNode piece(int choice, String text, List<WrittenToken> tokens);
+
+    /** An event with more of the reasoning. */
+    default ObjectNode reasoning(int choice, String text) {
+        throw new IllegalStateException("only a chat has reasoning");
+    }
 
     /** An event with a whole tool call. */
     default ObjectNode call(int choice, Call call) {

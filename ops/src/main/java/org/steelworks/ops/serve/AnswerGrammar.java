@@ -9,9 +9,14 @@ import static org.steelworks.text.grammar.Grammar.repeat;
 import static org.steelworks.text.grammar.Grammar.sequence;
 
 import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.grammar.Grammar;
 import org.steelworks.text.grammar.JsonGrammar;
 import org.steelworks.text.grammar.RefusedSchema;
@@ -20,6 +25,13 @@ import org.steelworks.text.grammar.SchemaCompiler;
 /** Builds the grammar that {@code response_format}, {@code tool_choice} and strict tools impose on an answer. */
 final class AnswerGrammar {
     private static final String FORMAT = "response_format";
+    private static final Grammar SPACE = choice(range('\t', '\r'), literal(" "));
+    /** White space after the reasoning is limited, so that a model cannot fill the answer with it. */
+    private static final Grammar GAP = repeat(SPACE, 0, 4);
+
+    private static final Grammar ANY_TEXT = repeat(range(0, 0xFF), 0, UNBOUNDED);
+    private static final Grammar ID = repeat(
+            choice(range('0', '9'), range('A', 'Z'), range('a', 'z')), CallFormat.ID.length(), CallFormat.ID.length());
 
     /** SentencePiece models start an answer with a space, which decoding removes. */
     private final Grammar lead;
@@ -27,25 +39,57 @@ final class AnswerGrammar {
     private final SchemaCompiler compiler = new SchemaCompiler();
     private final ToolOptions tools;
 
-    private AnswerGrammar(ToolOptions tools, boolean dropsLeadingSpace) {
+    private final Optional<Grammar> content;
+    /** Empty unless calls are constrained. */
+    private final List<CallFormat> formats;
+
+    private final Map<String, Grammar> argumentsByName = new LinkedHashMap<>();
+
+    AnswerGrammar(Fields fields, ToolOptions tools, ServedModel model) {
         this.tools = tools;
-        this.lead = dropsLeadingSpace ? optional(literal(" ")) : Grammar.EMPTY;
+        this.lead = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
+        this.content = content(fields);
+        boolean strict = tools.callable().values().stream().anyMatch(function -> function.flag("strict"));
+        if (tools.callable().isEmpty() || (allowsText() && !strict)) {
+            formats = List.of();
+            return;
+        }
+        formats = model.callFormats();
+        if (formats.isEmpty()) {
+            throw ApiError.unsupported(
+                    "tool_choice",
+                    "tool_choice, strict tools and tools with response_format are not supported for this model:"
+                            + " its chat template writes calls in a format that the server cannot parse; omit them");
+        }
+        tools.callable().forEach((name, function) -> argumentsByName.put(name, arguments(function)));
     }
 
-    /** Empty if the answer is free. */
-    static Optional<Grammar> of(Fields fields, ToolOptions tools, ServedModel model) {
-        AnswerGrammar builder = new AnswerGrammar(tools, model.dropsLeadingSpace());
-        Optional<Grammar> content = builder.content(fields);
-        boolean strict = tools.callable().values().stream().anyMatch(function -> function.flag("strict"));
-        if (tools.callable().isEmpty() || !(tools.required() || strict || content.isPresent())) {
-            return content.map(json -> sequence(builder.lead, json));
+    /** Whether the answer may be free text. */
+    boolean allowsText() {
+        return content.isEmpty() && !tools.required();
+    }
+
+    /**
+     * The grammars that the generated text must all match; none if it is free. They do not constrain the reasoning.
+     *
+     * @param startsInside whether the prompt has opened the reasoning
+     * @param mayReason whether the model may open it before JSON or a forced call
+     */
+    List<Grammar> afterReasoning(boolean startsInside, boolean mayReason) {
+        if (allowsText()) {
+            return formats.stream()
+                    .map(format -> textOrCalls(format, startsInside))
+                    .toList();
         }
-        CallFormat format = model.callFormat()
-                .orElseThrow(() -> ApiError.unsupported(
-                        "tool_choice",
-                        "tool_choice, strict tools and tools with response_format are not supported for this model:"
-                                + " its chat template does not write a call as a JSON object; omit them"));
-        return Optional.of(builder.withCalls(format, content));
+        List<Grammar> options = new ArrayList<>();
+        formats.forEach(format -> options.add(sequence(literal(format.marker()), afterMarker(format))));
+        content.filter(json -> !tools.required()).ifPresent(options::add);
+        Grammar answer = choice(options);
+        Grammar inside = Grammar.textThrough(Reasoning.CLOSE, sequence(GAP, answer));
+        if (startsInside) {
+            return List.of(inside);
+        }
+        return List.of(sequence(lead, mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), inside)) : answer));
     }
 
     private Optional<Grammar> content(Fields fields) {
@@ -89,33 +133,53 @@ final class AnswerGrammar {
         }
     }
 
-    private Grammar withCalls(CallFormat format, Optional<Grammar> content) {
-        String opening = format.opening();
-        Grammar afterOpening = sequence(
-                literal(format.beforeName().substring(opening.length())),
-                choice(tools.callable().values().stream()
-                        .map(function -> sequence(
-                                literal(TextNode.valueOf(function.name()) + format.beforeArguments()),
-                                arguments(function)))
-                        .toList()),
-                literal(format.afterArguments()));
-        Grammar rest = tools.parallel() && !opening.isEmpty()
-                ? sequence(afterOpening, repeat(sequence(literal("\n" + opening), afterOpening), 0, UNBOUNDED))
-                : afterOpening;
-        Grammar calls = sequence(lead, literal(opening), rest);
-        if (tools.required()) {
-            return calls;
+    /** Free text, in which the calls of one format are constrained. */
+    private Grammar textOrCalls(CallFormat format, boolean startsInside) {
+        Grammar space = repeat(SPACE, 0, UNBOUNDED);
+        Grammar answer = format.marker().isEmpty()
+                ? sequence(space, choice(afterMarker(format), untaggedText()))
+                : Grammar.textUntil(format.marker(), afterMarker(format));
+        Grammar inside = Grammar.textUntil(Reasoning.CLOSE, answer);
+        return startsInside ? inside : choice(answer, sequence(space, literal(Reasoning.OPEN), inside));
+    }
+
+    /** Text that starts with neither reasoning nor a brace, which would be a call. */
+    private static Grammar untaggedText() {
+        List<Grammar> texts = new ArrayList<>();
+        texts.add(sequence(choice(range('!', '<' - 1), range('<' + 1, '{' - 1), range('{' + 1, 0xFF)), ANY_TEXT));
+        for (int i = 1; i < Reasoning.OPEN.length(); i++) {
+            char next = Reasoning.OPEN.charAt(i);
+            Grammar other = choice(range(0, next - 1), range(next + 1, 0xFF));
+            texts.add(sequence(literal(Reasoning.OPEN.substring(0, i)), optional(sequence(other, ANY_TEXT))));
         }
-        if (content.isPresent()) {
-            return choice(calls, sequence(lead, content.get()));
+        return optional(choice(texts));
+    }
+
+    private Grammar afterMarker(CallFormat format) {
+        Grammar beforeArguments = fixed(format.beforeArguments());
+        List<Grammar> functions = new ArrayList<>();
+        argumentsByName.forEach((name, arguments) -> functions.add(sequence(
+                literal(format.isObject() ? TextNode.valueOf(name).toString() : name), beforeArguments, arguments)));
+        Grammar call = choice(functions);
+        Grammar more = tools.parallel() && !format.between().isEmpty()
+                ? repeat(sequence(fixed(format.between()), call), 0, UNBOUNDED)
+                : Grammar.EMPTY;
+        return sequence(
+                fixed(format.beforeName().substring(format.marker().length())),
+                call,
+                more,
+                fixed(format.afterArguments()));
+    }
+
+    /** A part of a call format, in which the model may choose or omit the id. */
+    private static Grammar fixed(String part) {
+        int at = part.indexOf(CallFormat.ID);
+        if (at < 0) {
+            return literal(part);
         }
-        if (!opening.isEmpty()) {
-            return Grammar.textUntil(opening, rest);
-        }
-        // without a tag, an answer that starts with a brace is a call
-        Grammar text =
-                sequence(lead, choice(range('!', '{' - 1), range('{' + 1, 0xFF)), repeat(range(0, 0xFF), 0, UNBOUNDED));
-        return choice(calls, optional(text));
+        Grammar withId =
+                sequence(literal(part.substring(0, at)), ID, fixed(part.substring(at + CallFormat.ID.length())));
+        return choice(withId, literal(CallFormat.withoutId(part)));
     }
 
     private Grammar arguments(Fields function) {

@@ -11,14 +11,17 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     private final Choice.Reader reader;
     private final CallScanner scanner;
     private final String reason;
+    /** Whether the template writes ids. Mistral's templates do, and accept only nine letters or digits. */
+    private final boolean shortIds;
     /** Tokens whose probabilities are still to be passed on. */
     private List<WrittenToken> tokens = List.of();
 
-    CallReader(int number, ToolOptions tools, CallFormat format, Choice.Reader reader) {
+    CallReader(int number, ToolOptions tools, List<CallFormat> formats, Choice.Reader reader) {
         this.number = number;
         this.reader = reader;
         this.scanner =
-                new CallScanner(format, tools.callable().keySet(), tools.parallel() ? Integer.MAX_VALUE : 1, this);
+                new CallScanner(formats, tools.callable().keySet(), tools.parallel() ? Integer.MAX_VALUE : 1, this);
+        this.shortIds = formats.get(0).text().contains(CallFormat.ID);
         this.reason = tools.legacy() ? "function_call" : "tool_calls";
     }
 
@@ -32,6 +35,11 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
     }
 
     @Override
+    public void inlineReasoning(int choice, String text, List<WrittenToken> begun) {
+        reader.grow(choice, text, begun);
+    }
+
+    @Override
     public void text(String text) {
         reader.grow(number, text, tokens);
         tokens = List.of();
@@ -39,8 +47,14 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
 
     @Override
     public void call(String name, String arguments) {
-        String id = "call_" + UUID.randomUUID().toString().replace("-", "");
+        String random = UUID.randomUUID().toString().replace("-", "");
+        String id = shortIds ? random.substring(0, CallFormat.ID.length()) : "call_" + random;
         call(number, new AnswerFormat.Call(scanner.calls() - 1, id, name, arguments));
+    }
+
+    @Override
+    public void reasoning(int choice, String text) {
+        reader.reasoning(choice, text);
     }
 
     @Override
@@ -55,7 +69,7 @@ final class CallReader implements Choice.Reader, CallScanner.Listener {
 
     @Override
     public void end(int choice, String why) {
-        scanner.end();
+        scanner.end(why.equals("stop"));
         reader.end(choice, scanner.isFull() || (scanner.calls() > 0 && why.equals("stop")) ? reason : why);
     }
 

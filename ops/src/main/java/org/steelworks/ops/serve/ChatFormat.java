@@ -40,6 +40,15 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
     }
 
     @Override
+    public ObjectNode reasoning(int choice, String text) {
+        ObjectNode body = empty();
+        ObjectNode one = body.withArray("choices").addObject().put("index", choice);
+        one.putObject("delta").put("reasoning_content", text);
+        one.putNull("logprobs").putNull("finish_reason");
+        return body;
+    }
+
+    @Override
     public ObjectNode call(int choice, Call call) {
         ObjectNode body = empty();
         ObjectNode one = body.withArray("choices").addObject().put("index", choice);
@@ -80,6 +89,9 @@ record ChatFormat(String id, long created, String model, TokenLabels labels, boo
                     .put("role", "assistant")
                     .put("content", text.text().isEmpty() && !text.calls().isEmpty() ? null : text.text())
                     .putNull("refusal");
+            if (!text.reasoning().isEmpty()) {
+                message.put("reasoning_content", text.reasoning());
+            }
             text.calls().forEach(call -> add(call, message, false));
             probabilities(one, text.tokens());
             one.put("finish_reason", text.reason());

@@ -51,7 +51,25 @@ final class ChatMessages {
             throw ApiError.invalid(
                     fields.at("tool_calls"), fields.at("tool_calls") + " is only for the role assistant");
         }
-        return new ChatMessage(role, content(fields, role), calls);
+        return new ChatMessage(
+                role,
+                content(fields, role),
+                calls,
+                role.equals("assistant") ? reasoning(fields) : "",
+                label(fields, "tool_call_id"),
+                label(fields, "name"));
+    }
+
+    private static String reasoning(Fields message) {
+        return message.text("reasoning_content")
+                .filter(text -> !text.isEmpty())
+                .or(() -> message.node("reasoning").map(JsonNode::textValue))
+                .orElse("");
+    }
+
+    /** An id or a name, or empty. Some clients number their calls. */
+    private static String label(Fields owner, String name) {
+        return owner.node(name).map(JsonNode::asText).orElse("");
     }
 
     private static String content(Fields fields, String role) {
@@ -95,21 +113,21 @@ final class ChatMessages {
 
     private static List<ToolCall> calls(Fields message) {
         List<ToolCall> calls = new ArrayList<>();
-        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"))));
+        message.objects("tool_calls").forEach(call -> calls.add(call(call.object("function"), label(call, "id"))));
         if (calls.isEmpty()
                 && message.node("function_call").filter(call -> !call.isEmpty()).isPresent()) {
-            calls.add(call(message.object("function_call")));
+            calls.add(call(message.object("function_call"), ""));
         }
         return calls;
     }
 
     /** Arguments that are not JSON stay a string, as in fine-tuning. */
-    private static ToolCall call(Fields function) {
+    private static ToolCall call(Fields function, String id) {
         JsonNode arguments = function.node("arguments")
                 .filter(given -> !given.isTextual() || !given.textValue().isBlank())
                 .map(given ->
                         given.isTextual() ? Fields.parse(given.textValue()).orElse(given) : given)
                 .orElseGet(JsonNodeFactory.instance::objectNode);
-        return new ToolCall(function.name(), arguments);
+        return new ToolCall(function.name(), arguments, id);
     }
 }

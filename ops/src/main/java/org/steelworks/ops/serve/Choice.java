@@ -10,6 +10,8 @@ import org.steelworks.eval.inference.TokenText;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningScanner;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** One answer while it is written: from tokens to text, up to its end. Used by one thread at a time. */
@@ -18,6 +20,14 @@ final class Choice implements WritingListener {
     interface Reader {
         /** The answer grows; {@code tokens} are those that begin in what was given so far. */
         void grow(int choice, String text, List<WrittenToken> tokens);
+
+        /** The answer grows by reasoning that stays in its text. */
+        default void inlineReasoning(int choice, String text, List<WrittenToken> tokens) {
+            grow(choice, text, tokens);
+        }
+
+        /** The reasoning grows, and is not part of the answer's text. */
+        void reasoning(int choice, String text);
 
         /** The answer calls a function. */
         void call(int choice, AnswerFormat.Call call);
@@ -41,20 +51,27 @@ final class Choice implements WritingListener {
     private final Reader reader;
     private final TokenText text;
     private final StopText stops;
+    /** Null if reasoning is treated like any other text. */
+    private final ReasoningScanner reasoning;
+
+    private final boolean separate;
     private final List<WrittenToken> waiting = new ArrayList<>();
     /** Code points of the text so far, and of what was given of it. */
     private int length;
 
     private int given;
     private int tokens;
+    /** Characters of inline reasoning that have not been passed on yet. */
+    private int pendingReasoning;
 
     /**
      * An answer that begins.
      *
      * @param continues whether it continues a text, so that a space before its first word counts
      * @param stopIds tokens that end it and have no text
-     * @param tagIds special tokens that keep their text, because they mark tool calls
+     * @param tagIds special tokens that keep their text, because they mark tool calls or reasoning
      * @param thoughts whether the reader wants to know of single tokens
+     * @param options empty if reasoning is treated like any other text
      */
     Choice(
             int number,
@@ -64,6 +81,7 @@ final class Choice implements WritingListener {
             Set<Integer> tagIds,
             List<String> stops,
             boolean thoughts,
+            Optional<ReasoningOptions> options,
             Reader reader) {
         this.number = number;
         this.tokenizer = tokenizer;
@@ -73,6 +91,9 @@ final class Choice implements WritingListener {
         this.reader = reader;
         this.text = continues ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true);
         this.stops = new StopText(stops);
+        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
+                .orElse(null);
+        this.separate = options.filter(ReasoningOptions::separate).isPresent();
     }
 
     /**
@@ -91,10 +112,10 @@ final class Choice implements WritingListener {
             }
             String piece = i < bos ? "" : spelled.add(prompt[i]);
             all.append(piece);
-            length += piece.codePointCount(0, piece.length());
+            length += codePoints(piece);
         }
         String rest = spelled.end();
-        length += rest.codePointCount(0, rest.length());
+        length += codePoints(rest);
         give(all.append(rest).toString(), token -> true);
     }
 
@@ -113,31 +134,84 @@ final class Choice implements WritingListener {
     }
 
     private void write(String piece) {
+        length += codePoints(piece);
+        if (reasoning == null) {
+            content(piece);
+        } else {
+            route(reasoning.accept(piece));
+        }
+    }
+
+    private void route(ReasoningScanner.Parts parts) {
+        if (separate) {
+            skip(codePoints(parts.block() + parts.gap()));
+            if (!parts.reasoning().isEmpty()) {
+                reader.reasoning(number, parts.reasoning());
+            }
+            content(parts.answer());
+            return;
+        }
+        String block = parts.block();
+        // special tokens have no text in an answer
+        for (String tag : List.of(Reasoning.OPEN, Reasoning.CLOSE)) {
+            if (block.contains(tag) && tokenizer.special().byText().containsKey(tag)) {
+                block = block.replace(tag, "");
+            }
+        }
+        given += parts.block().length() - block.length();
+        pendingReasoning += block.length();
+        content(block + parts.gap() + parts.answer());
+    }
+
+    /** Omits code points from the text, together with the tokens that end within them. */
+    private void skip(int count) {
+        given += count;
+        while (count > 0
+                && !waiting.isEmpty()
+                && (waiting.size() > 1 ? waiting.get(1).offset() : length) <= given
+                && waiting.get(0).offset() < given) {
+            waiting.remove(0);
+        }
+    }
+
+    private void content(String piece) {
         if (!piece.isEmpty()) {
-            length += piece.codePointCount(0, piece.length());
             String certain = stops.accept(piece);
-            int end = given + certain.codePointCount(0, certain.length());
+            int end = given + codePoints(certain);
             give(certain, token -> token.offset() < end);
         }
     }
 
     private void give(String piece, Predicate<WrittenToken> belongs) {
-        given += piece.codePointCount(0, piece.length());
+        given += codePoints(piece);
         int count = 0;
         while (count < waiting.size() && belongs.test(waiting.get(count))) {
             count++;
         }
         List<WrittenToken> begun = List.copyOf(waiting.subList(0, count));
         waiting.subList(0, count).clear();
-        if (!piece.isEmpty() || !begun.isEmpty()) {
-            reader.grow(number, piece, begun);
+        int inline = Math.min(pendingReasoning, piece.length());
+        if (inline > 0) {
+            pendingReasoning -= inline;
+            reader.inlineReasoning(number, piece.substring(0, inline), begun);
+            begun = List.of();
         }
+        if (inline < piece.length() || !begun.isEmpty()) {
+            reader.grow(number, piece.substring(inline), begun);
+        }
+    }
+
+    private static int codePoints(String text) {
+        return text.codePointCount(0, text.length());
     }
 
     @Override
     public void onEnd(Completion.End end) {
         if (!stops.found()) {
             write(text.end());
+        }
+        if (!stops.found() && reasoning != null) {
+            route(reasoning.end());
         }
         if (!stops.found()) {
             give(stops.end(), token -> true);

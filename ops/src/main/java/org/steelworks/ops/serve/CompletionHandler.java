@@ -30,8 +30,8 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, OpenAn
     private static final ContentType EVENTS = MediaTypes.TEXT_EVENT_STREAM.toContentType();
     private static final ByteString STILL_HERE = ByteString.fromString(": still here\n\n");
     private static final Duration HEARTBEAT = Duration.ofSeconds(15);
-    /** Events of a choice besides one per token: its opening, its end, what was held back, and those for all. */
-    private static final int MORE_EVENTS = 8;
+    /** Events of a choice besides one per token: its opening, its end, the end of reasoning, held text, and those for all. */
+    private static final int MORE_EVENTS = 12;
 
     private static final int MOST_EVENTS = 1 << 24;
 

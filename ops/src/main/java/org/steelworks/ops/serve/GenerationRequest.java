@@ -12,7 +12,8 @@ import org.steelworks.text.grammar.Automaton;
  * @param echo whether the prompt comes first in the answer
  * @param mostTokens of each answer, by prompt
  * @param chat whether an answer is a message of its own, and not the continuation of its prompt
- * @param grammar constrains each answer
+ * @param grammars each answer must match all of them
+ * @param reasoning empty if reasoning is treated like any other text
  */
 record GenerationRequest(
         List<int[]> prompts,
@@ -22,7 +23,8 @@ record GenerationRequest(
         List<Integer> mostTokens,
         boolean chat,
         ToolOptions tools,
-        Optional<Automaton> grammar) {
+        List<Automaton> grammars,
+        Optional<ReasoningOptions> reasoning) {
     /** Answers in all; those to one prompt stand side by side. */
     int answers() {
         return prompts.size() * wishes.choices();

@@ -1,29 +1,34 @@
 package org.steelworks.ops.serve;
 
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Set;
 import org.steelworks.gpu.generate.TokenFilter;
 import org.steelworks.text.grammar.Automaton;
 
-/** Keeps one answer within a grammar. An end token is allowed only where the grammar may end. */
+/** Keeps one answer within all of its grammars. An end token is allowed only where each of them may end. */
 final class GrammarFilter implements TokenFilter {
-    private final Automaton automaton;
+    private final List<Automaton> automata;
     private final ServedModel model;
     private final Set<Integer> stops;
-    private Automaton.State state;
+    private final Automaton.State[] states;
 
-    GrammarFilter(Automaton automaton, ServedModel model, Set<Integer> stops) {
-        this.automaton = automaton;
+    /** @param automata at least one */
+    GrammarFilter(List<Automaton> automata, ServedModel model, Set<Integer> stops) {
+        this.automata = automata;
         this.model = model;
         this.stops = stops;
-        this.state = automaton.start();
+        this.states = automata.stream().map(Automaton::start).toArray(Automaton.State[]::new);
     }
 
     @Override
     public BitSet allowed() {
-        BitSet allowed = automaton.tokens(state);
-        if (state.canEnd()) {
-            allowed = (BitSet) allowed.clone();
+        BitSet allowed = (BitSet) automata.get(0).tokens(states[0]).clone();
+        for (int i = 1; i < states.length; i++) {
+            allowed.and(automata.get(i).tokens(states[i]));
+        }
+        if (Arrays.stream(states).allMatch(Automaton.State::canEnd)) {
             stops.stream().filter(id -> id < model.vocabulary()).forEach(allowed::set);
         }
         if (allowed.isEmpty()) {
@@ -37,7 +42,8 @@ final class GrammarFilter implements TokenFilter {
 
     @Override
     public boolean accept(int id) {
-        state = automaton.after(state, model.labels().bytes(id)).orElseThrow();
-        return state.mustEnd();
+        byte[] bytes = model.labels().bytes(id);
+        Arrays.setAll(states, i -> automata.get(i).after(states[i], bytes).orElseThrow());
+        return Arrays.stream(states).anyMatch(Automaton.State::mustEnd);
     }
 }

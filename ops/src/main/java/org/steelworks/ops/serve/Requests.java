@@ -38,7 +38,7 @@ final class Requests {
                 .map(prompt -> RoomRule.of(prompt.length, model.longest(), most, "prompt"))
                 .toList();
         return new GenerationRequest(
-                prompts, wishes, alternatives, echo, rooms, false, ToolOptions.NONE, Optional.empty());
+                prompts, wishes, alternatives, echo, rooms, false, ToolOptions.NONE, List.of(), Optional.empty());
     }
 
     private static Set<String> allReturned(SamplingParams wishes) {
@@ -46,7 +46,7 @@ final class Requests {
     }
 
     /** The body of {@code /v1/chat/completions}. */
-    static GenerationRequest chat(Fields fields, ServedModel model) {
+    static GenerationRequest chat(Fields fields, ServedModel model, ReasoningOutput output) {
         if (!model.noChat().isEmpty()) {
             throw ApiError.invalid(
                     "model", "this model does not support chat, only /v1/completions: " + model.noChat());
@@ -61,14 +61,25 @@ final class Requests {
         }
         List<ChatMessage> messages = ChatMessages.of(fields);
         ToolOptions tools = ToolOptions.of(fields);
-        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions);
-        Optional<Grammar> grammar = AnswerGrammar.of(fields, tools, model);
+        Map<String, JsonNode> options = TemplateOptions.of(fields, model::templateMentions, model::reasons);
+        AnswerGrammar grammar = new AnswerGrammar(fields, tools, model);
         fields.refuse("echo", "use /v1/completions", Set.of("false"))
                 .refuse("best_of", "every answer is returned; use n", allReturned(wishes))
                 .refuse("modalities", "answers are text", Set.of("[\"text\"]"))
                 .refuseOthers();
-        int[] prompt = model.prompt(new ChatRequest(messages, tools.definitions(), options));
+        ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
+        int[] prompt = model.prompt(conversation);
         int room = RoomRule.of(prompt.length, model.longest(), wishes.mostTokens(), "messages");
+        boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
+        Optional<ReasoningOptions> reasoning = Optional.empty();
+        List<Grammar> grammars = List.of();
+        if (separate || !tools.callable().isEmpty()) {
+            boolean startsInside = model.opensReasoning(conversation);
+            boolean mayReason =
+                    (output == ReasoningOutput.SEPARATE || model.reasons()) && !model.closesReasoning(prompt);
+            reasoning = Optional.of(new ReasoningOptions(startsInside, separate));
+            grammars = grammar.afterReasoning(startsInside, mayReason);
+        }
         return new GenerationRequest(
                 List.of(prompt),
                 wishes,
@@ -77,7 +88,10 @@ final class Requests {
                 List.of(room),
                 true,
                 tools,
-                grammar.map(found -> new Automaton(found, model.trie())));
+                grammars.stream()
+                        .map(found -> new Automaton(found, model.trie()))
+                        .toList(),
+                reasoning);
     }
 
     private static List<int[]> prompts(Fields fields, ServedModel model) {

@@ -40,10 +40,12 @@ final class ServeRoutes {
     private final Map<String, Route> fixed;
     private final ModelRegistry shelf;
     private final CompletionHandler writer;
+    private final ReasoningOutput reasoning;
     private final Clock clock;
     private final long started;
 
-    ServeRoutes(ModelRegistry shelf, CompletionHandler writer, Clock clock) {
+    ServeRoutes(ModelRegistry shelf, CompletionHandler writer, ReasoningOutput reasoning, Clock clock) {
+        this.reasoning = reasoning;
         this.shelf = shelf;
         this.writer = writer;
         this.clock = clock;
@@ -105,7 +107,7 @@ final class ServeRoutes {
         Fields fields = Fields.of(body);
         return shelf.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> writer.write(lease, client, model -> {
-                    GenerationRequest order = Requests.chat(fields, model);
+                    GenerationRequest order = Requests.chat(fields, model, reasoning);
                     return new CompletionHandler.Job(
                             order,
                             model.chatStops(),

@@ -66,18 +66,20 @@ final class ServeServer implements AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private ServerBinding binding;
 
-    private ServeServer(ActorSystem<?> system, Address address, ModelRegistry shelf) {
+    private ServeServer(ActorSystem<?> system, Address address, ModelRegistry shelf, ReasoningOutput reasoning) {
         this.shelf = shelf;
         this.address = address;
         this.materializer = Materializer.createMaterializer(system);
         this.gate = new RequestAuth(address.key, address.loopback, address.allowedHosts);
         this.metrics = new ServeMetrics(open::count);
-        this.routes = new ServeRoutes(shelf, new CompletionHandler(materializer, metrics, open), Clock.systemUTC());
+        this.routes = new ServeRoutes(
+                shelf, new CompletionHandler(materializer, metrics, open), reasoning, Clock.systemUTC());
     }
 
     /** Begins to listen; fails where the address is not to be had. */
-    static CompletionStage<ServeServer> start(ActorSystem<?> system, Address address, ModelRegistry shelf) {
-        ServeServer server = new ServeServer(system, address, shelf);
+    static CompletionStage<ServeServer> start(
+            ActorSystem<?> system, Address address, ModelRegistry shelf, ReasoningOutput reasoning) {
+        ServeServer server = new ServeServer(system, address, shelf, reasoning);
         ServerBuilder builder =
                 Http.get(system).newServerAt(address.host, address.port).withSettings(HttpServer.discreet(system));
         if (address.tls.isPresent()) {

@@ -2,6 +2,7 @@ package org.steelworks.ops.serve;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.grammar.TokenTrie;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -150,16 +152,47 @@ final class ServedModel implements AutoCloseable {
         return chat.mentions(option);
     }
 
-    /** How it writes a tool call; empty if that cannot be parsed. */
-    Optional<CallFormat> callFormat() {
-        return chat.callFormat();
+    /** Whether the template or the tokenizer has reasoning tags. */
+    boolean reasons() {
+        return chat.hasReasoningTags()
+                || IntStream.of(tokenizer().encode(Reasoning.CLOSE))
+                        .mapToObj(labels::of)
+                        .anyMatch(Reasoning.CLOSE::equals);
     }
 
-    /** The special tokens within the tags of a tool call. */
-    Set<Integer> callTags() {
-        String tags = callFormat()
-                .map(format -> format.opening() + "\n" + format.closing())
-                .orElse("");
+    /** Whether the prompt of a conversation that the template accepts ends inside the reasoning. */
+    boolean opensReasoning(ChatRequest conversation) {
+        return chat.opensReasoning(conversation);
+    }
+
+    /** Whether a prompt ends with closed reasoning, which is how templates turn thinking off. */
+    boolean closesReasoning(int[] prompt) {
+        // enough tokens for the tag and the white space after it, even at one token per byte
+        int from = Math.max(0, prompt.length - 2 * Reasoning.CLOSE.length());
+        return tokenizer()
+                .decode(Arrays.copyOfRange(prompt, from, prompt.length), false)
+                .stripTrailing()
+                .endsWith(Reasoning.CLOSE);
+    }
+
+    /** The formats in which it may write tool calls; empty if they cannot be parsed. */
+    List<CallFormat> callFormats() {
+        return chat.callFormats();
+    }
+
+    /** The special tokens that mark reasoning. */
+    Set<Integer> reasoningTags() {
+        return specialTokensIn(Reasoning.OPEN + Reasoning.CLOSE);
+    }
+
+    /** The special tokens that mark reasoning or tool calls. */
+    Set<Integer> tags() {
+        return specialTokensIn(Reasoning.OPEN
+                + Reasoning.CLOSE
+                + callFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n")));
+    }
+
+    private Set<Integer> specialTokensIn(String tags) {
         Set<Integer> ends = chatStops();
         return tokenizer().special().byText().entrySet().stream()
                 .filter(token -> tags.contains(token.getKey()) && !ends.contains(token.getValue()))
@@ -178,7 +211,7 @@ final class ServedModel implements AutoCloseable {
         if (trie == null) {
             Set<Integer> silent = new HashSet<>(tokenizer().special().byText().values());
             silent.addAll(chatStops());
-            silent.removeAll(callTags());
+            silent.removeAll(tags());
             trie = new TokenTrie(IntStream.range(0, vocabulary())
                     .mapToObj(id -> silent.contains(id) ? new byte[0] : labels.bytes(id))
                     .toList());

@@ -38,8 +38,9 @@ public final class Serving implements AutoCloseable {
             long memory,
             int slots,
             int waiting,
-            List<String> allowedHosts) {
-        /** Without further host names. */
+            List<String> allowedHosts,
+            ReasoningOutput reasoning) {
+        /** Without further host names, and with inline reasoning. */
         public Options(
                 List<String> models,
                 Path tokenizer,
@@ -51,7 +52,19 @@ public final class Serving implements AutoCloseable {
                 long memory,
                 int slots,
                 int waiting) {
-            this(models, tokenizer, host, port, key, tls, device, memory, slots, waiting, List.of());
+            this(
+                    models,
+                    tokenizer,
+                    host,
+                    port,
+                    key,
+                    tls,
+                    device,
+                    memory,
+                    slots,
+                    waiting,
+                    List.of(),
+                    ReasoningOutput.INLINE);
         }
     }
 
@@ -89,7 +102,7 @@ public final class Serving implements AutoCloseable {
             return new Serving(
                     system,
                     shelf,
-                    ServeServer.start(system, address, shelf)
+                    ServeServer.start(system, address, shelf, options.reasoning)
                             .toCompletableFuture()
                             .join());
         } catch (CompletionException e) {

@@ -67,6 +67,13 @@ final class StreamedAnswer implements Choice.Reader {
     }
 
     @Override
+    public synchronized void reasoning(int choice, String text) {
+        if (!failed) {
+            send(format.reasoning(choice, text).toString());
+        }
+    }
+
+    @Override
     public synchronized void call(int choice, AnswerFormat.Call call) {
         if (!failed) {
             send(format.call(choice, call).toString());

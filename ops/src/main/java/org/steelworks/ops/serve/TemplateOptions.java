@@ -6,9 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Reads the variables that a request gives to the chat template. Clients have several spellings for "do not think". */
+/** Reads the variables that a request gives to the chat template. Clients have several spellings for thinking on and off. */
 final class TemplateOptions {
     private static final String THINKING = "enable_thinking";
     private static final String EFFORT = "reasoning_effort";
@@ -24,19 +25,28 @@ final class TemplateOptions {
             "{\"effort\":\"none\"}",
             "{\"enabled\":false,\"exclude\":true}");
 
+    private static final Set<String> ON = Set.of("true", "{\"type\":\"enabled\"}", "{\"enabled\":true}");
+    private static final Set<String> EFFORTS = Set.of("minimal", "low", "medium", "high", "xhigh");
+
     private TemplateOptions() {}
 
     /**
-     * The variables by name. One that the template does not know is refused, unless it turns something off.
+     * The variables by name. One that the template does not know is refused, unless it turns something off or asks a
+     * reasoning model to think.
      *
      * @param known whether the template uses a variable
+     * @param reasons whether the model has reasoning
      */
-    static Map<String, JsonNode> of(Fields fields, Predicate<String> known) {
+    static Map<String, JsonNode> of(Fields fields, Predicate<String> known, BooleanSupplier reasons) {
         Map<String, JsonNode> options = new HashMap<>();
         for (String name : List.of(EFFORT, "reasoning", "thinking", "think", "include_reasoning", THINKING)) {
             fields.node(name).ifPresent(value -> {
                 if (OFF.contains(value.toString())) {
                     options.put(THINKING, BooleanNode.FALSE);
+                } else if (turnsThinkingOn(value)
+                        && !isVariable(name, known)
+                        && (known.test(THINKING) || reasons.getAsBoolean())) {
+                    options.putIfAbsent(THINKING, BooleanNode.TRUE);
                 } else {
                     options.put(name, checked(name, name, value, known));
                 }
@@ -51,6 +61,16 @@ final class TemplateOptions {
                     .ifPresent(value -> options.put(name, checked(inside.at(name), name, value, known))));
         });
         return options;
+    }
+
+    private static boolean turnsThinkingOn(JsonNode value) {
+        JsonNode effort = value.size() == 1 ? value.path("effort") : value;
+        return ON.contains(value.toString()) || EFFORTS.contains(effort.asText());
+    }
+
+    /** Templates have the word "think" in their tags, and not as a variable. */
+    private static boolean isVariable(String name, Predicate<String> known) {
+        return !name.equals("think") && known.test(name);
     }
 
     private static JsonNode checked(String place, String name, JsonNode value, Predicate<String> known) {

@@ -21,6 +21,12 @@ final class Timing implements Choice.Reader {
     }
 
     @Override
+    public void reasoning(int choice, String text) {
+        note();
+        reader.reasoning(choice, text);
+    }
+
+    @Override
     public void call(int choice, AnswerFormat.Call call) {
         note();
         reader.call(choice, call);

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 final class WholeAnswer implements Choice.Reader {
     private static final class Part {
         private final StringBuilder text = new StringBuilder();
+        private final StringBuilder reasoning = new StringBuilder();
         private final List<WrittenToken> tokens = new ArrayList<>();
         private final List<AnswerFormat.Call> calls = new ArrayList<>();
         private String reason;
@@ -36,6 +37,11 @@ final class WholeAnswer implements Choice.Reader {
     }
 
     @Override
+    public synchronized void reasoning(int choice, String text) {
+        parts.get(choice).reasoning.append(text);
+    }
+
+    @Override
     public synchronized void call(int choice, AnswerFormat.Call call) {
         parts.get(choice).calls.add(call);
     }
@@ -46,7 +52,8 @@ final class WholeAnswer implements Choice.Reader {
         open--;
         if (open == 0) {
             done.complete(parts.stream()
-                    .map(part -> new AnswerFormat.Text(part.text.toString(), part.tokens, part.calls, part.reason))
+                    .map(part -> new AnswerFormat.Text(
+                            part.text.toString(), part.reasoning.toString(), part.tokens, part.calls, part.reason))
                     .toList());
         }
     }

@@ -51,6 +51,11 @@ class ChoiceTest {
         }
 
         @Override
+        public void reasoning(int choice, String text) {
+            throw new AssertionError("reasoning was not asked for");
+        }
+
+        @Override
         public void call(int choice, AnswerFormat.Call call) {
             throw new AssertionError("a choice finds no calls by itself");
         }
@@ -92,7 +97,8 @@ class ChoiceTest {
                 stops.add(whole.substring(from, from + 1 + random.nextInt(2)));
             }
             Pieces pieces = new Pieces();
-            Choice choice = new Choice(0, tokenizer, number % 2 == 0, Set.of(4095), Set.of(), stops, true, pieces);
+            Choice choice = new Choice(
+                    0, tokenizer, number % 2 == 0, Set.of(4095), Set.of(), stops, true, Optional.empty(), pieces);
             boolean wanted = true;
             for (int i = 0; i < ids.length && wanted; i++) {
                 wanted = choice.onToken(

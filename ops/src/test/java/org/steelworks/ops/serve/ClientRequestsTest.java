@@ -57,7 +57,8 @@ class ClientRequestsTest {
                 1L << 30,
                 4,
                 16,
-                List.of("Host.Docker.Internal")));
+                List.of("Host.Docker.Internal"),
+                ReasoningOutput.INLINE));
     }
 
     @AfterAll

@@ -1,14 +1,14 @@
 package org.steelworks.text.chat;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 
 /**
  * Separates the tool calls of an answer from its text while it is generated. The result does not depend on how the answer is cut
- * into pieces. A call that is malformed, incomplete or names an unknown function is text. White space next to a call is dropped.
+ * into pieces. A call that is malformed, incomplete, between reasoning tags or names an unknown function is text. White space next
+ * to a call is dropped.
  */
 public final class CallScanner {
     /** Receives the parts of an answer in order. */
@@ -19,11 +19,14 @@ public final class CallScanner {
         void call(String name, String arguments);
     }
 
-    private static final JsonFactory JSON = new JsonFactory();
+    private enum State {
+        TEXT,
+        OBJECT,
+        TERMINATOR,
+        REASONING
+    }
 
-    private final String opening;
-    private final String closing;
-    private final Set<String> names;
+    private final List<CallSyntax> syntaxes;
     private final int mostCalls;
     private final Listener listener;
     /** Text that is certain, and not yet passed on. */
@@ -33,21 +36,29 @@ public final class CallScanner {
     /** What may become a call, from its opening tag on. */
     private final StringBuilder held = new StringBuilder();
 
+    private State state = State.TEXT;
+    // The current or latest call: its syntax, its plain name, and the range of its JSON object in the held text.
+    private CallSyntax syntax;
+    private String name;
+    private int objectStart;
+    private int objectEnd;
+
     private boolean hasText;
     private boolean afterCall;
     private boolean inString;
     private boolean escaped;
+    private boolean ended;
     private int depth;
     private int calls;
 
     /**
+     * @param formats in which the model may write calls
      * @param names of the functions that may be called
      * @param mostCalls whatever follows that many calls is dropped
      */
-    public CallScanner(CallFormat format, Set<String> names, int mostCalls, Listener listener) {
-        this.opening = format.opening();
-        this.closing = format.closing();
-        this.names = names;
+    public CallScanner(List<CallFormat> formats, Set<String> names, int mostCalls, Listener listener) {
+        this.syntaxes =
+                formats.stream().map(format -> new CallSyntax(format, names)).toList();
         this.mostCalls = mostCalls;
         this.listener = listener;
     }
@@ -69,8 +80,16 @@ public final class CallScanner {
         flush();
     }
 
-    /** Passes on what was held back. */
-    public void end() {
+    /**
+     * Passes on what was held back.
+     *
+     * @param isComplete whether the answer is whole, so that a reasoning tag that was never closed is ordinary text
+     */
+    public void end(boolean isComplete) {
+        ended = true;
+        if (state == State.REASONING && isComplete) {
+            releaseUntil(Reasoning.OPEN.length());
+        }
         if (!held.isEmpty() || !afterCall) {
             release();
         }
@@ -78,26 +97,59 @@ public final class CallScanner {
     }
 
     private void accept(char next) {
-        if (!held.isEmpty() && held.length() >= opening.length()) {
-            inside(next);
-        } else if (opening.isEmpty() ? next == '{' && !hasText : next == opening.charAt(held.length())) {
-            held.append(next);
-            depth = opening.isEmpty() ? 1 : 0;
-            inString = false;
-            escaped = false;
-        } else if (!held.isEmpty()) {
-            release();
-            accept(next);
-        } else if (Character.isWhitespace(next)) {
+        if (held.isEmpty() && Character.isWhitespace(next)) {
             blanks.append(next);
-        } else {
-            held.append(next);
-            release();
+            return;
+        }
+        held.append(next);
+        switch (state) {
+            case TEXT -> findStart();
+            case OBJECT -> followObject(next);
+            case TERMINATOR -> findEnd();
+            case REASONING -> {
+                if (held.indexOf(Reasoning.CLOSE, held.length() - Reasoning.CLOSE.length()) >= 0) {
+                    release();
+                }
+            }
         }
     }
 
-    private void inside(char next) {
-        held.append(next);
+    private void findStart() {
+        boolean isPossible = !ended && Reasoning.OPEN.startsWith(held.toString());
+        if (isPossible && held.length() == Reasoning.OPEN.length()) {
+            state = State.REASONING;
+            return;
+        }
+        for (CallSyntax candidate : syntaxes) {
+            boolean follows = afterCall && candidate.equals(syntax);
+            if (candidate.isBare && hasText) {
+                continue;
+            }
+            Matcher head = (follows ? candidate.next : candidate.first).matcher(held);
+            if (head.matches()) {
+                syntax = candidate;
+                name = head.group(1);
+                objectStart = held.length() - 1;
+                depth = 1;
+                state = State.OBJECT;
+                return;
+            }
+            isPossible |= head.hitEnd();
+        }
+        if (afterCall) {
+            Matcher last = syntax.last.matcher(held);
+            if (last.matches()) {
+                held.setLength(0);
+                return;
+            }
+            isPossible |= last.hitEnd();
+        }
+        if (!isPossible) {
+            releaseUntil(Math.max(1, hiddenLength()));
+        }
+    }
+
+    private void followObject(char next) {
         if (inString) {
             inString = escaped || next != '"';
             escaped = !escaped && next == '\\';
@@ -105,53 +157,57 @@ public final class CallScanner {
         }
         inString = next == '"';
         depth += next == '{' ? 1 : next == '}' ? -1 : 0;
-        int end = held.length() - closing.length();
-        boolean closed = closing.isEmpty() ? next == '}' : end >= opening.length() && held.indexOf(closing, end) == end;
-        if (closed && depth <= 0 && !parse(held.substring(opening.length(), end))) {
-            release();
+        if (depth == 0) {
+            objectEnd = held.length();
+            state = State.TERMINATOR;
+            findEnd();
         }
     }
 
-    /** Passes on a call if the text is one. */
-    private boolean parse(String text) {
-        String name = "";
-        String arguments = null;
-        try (JsonParser parser = JSON.createParser(text.toCharArray())) {
-            if (parser.nextToken() != JsonToken.START_OBJECT) {
-                return false;
+    private void findEnd() {
+        Matcher terminator = syntax.terminator.matcher(held).region(objectEnd, held.length());
+        if (!terminator.matches()) {
+            if (!terminator.hitEnd()) {
+                releaseUntil(objectEnd);
             }
-            for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
-                JsonToken value = parser.nextToken();
-                int from = (int) parser.currentTokenLocation().getCharOffset();
-                parser.skipChildren();
-                if (key.equals("name") && value == JsonToken.VALUE_STRING) {
-                    name = parser.getText();
-                } else if ((key.equals("arguments") || key.equals("parameters")) && value == JsonToken.START_OBJECT) {
-                    arguments =
-                            text.substring(from, (int) parser.currentLocation().getCharOffset());
-                }
-            }
-            if (parser.nextToken() != null || arguments == null || !names.contains(name)) {
-                return false;
-            }
-        } catch (IOException e) {
-            return false;
+            return;
+        }
+        Optional<CallSyntax.Call> call = syntax.parse(name, held.substring(objectStart, objectEnd));
+        if (call.isEmpty()) {
+            release();
+            return;
         }
         flush();
         blanks.setLength(0);
         held.setLength(0);
+        state = State.TEXT;
         afterCall = true;
         calls++;
-        listener.call(name, arguments);
-        return true;
+        listener.call(call.get().name(), call.get().arguments());
+    }
+
+    /** Makes text of the start of what is held, and reads the rest again. */
+    private void releaseUntil(int end) {
+        String rest = held.substring(end);
+        held.setLength(end);
+        release();
+        for (int i = 0; i < rest.length() && !isFull(); i++) {
+            accept(rest.charAt(i));
+        }
     }
 
     private void release() {
-        ready.append(afterCall && !hasText ? "" : blanks).append(held);
+        ready.append(afterCall && !hasText ? "" : blanks).append(held, hiddenLength(), held.length());
         blanks.setLength(0);
         held.setLength(0);
+        state = State.TEXT;
         hasText = true;
         afterCall = false;
+    }
+
+    /** Llama 3 also starts other answers with its tag, which is not part of their text. */
+    private int hiddenLength() {
+        return held.indexOf(CallFormat.PYTHON_TAG) == 0 ? CallFormat.PYTHON_TAG.length() : 0;
     }
 
     private void flush() {

@@ -1,75 +1,123 @@
 package org.steelworks.text.chat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.steelworks.text.chat.template.value.RefusedConversation;
-import org.steelworks.text.chat.template.value.UnknownConstruct;
+import java.util.Set;
 
 /**
- * Which parts of tool calling a chat template renders, found by rendering examples. The parts that it would drop or refuse are
- * written as message text instead.
- *
- * @param calling how the model writes a call; empty if the template has a format that cannot be parsed
+ * Which parts of tool calling a chat template renders, and in which form it needs them. The parts that it would drop or refuse are
+ * written as message text instead. Immutable, safe for any thread.
  */
-public record ToolSupport(boolean tools, boolean calls, boolean results, Optional<CallFormat> calling) {
-    private static final ChatMessage QUESTION = new ChatMessage("user", "One?");
-    private static final ChatMessage ANSWER = new ChatMessage("assistant", "probe_answer");
-    private static final ChatMessage CALL = new ChatMessage("assistant", "", List.of(CallFormat.PROBE));
-    private static final ChatMessage RESULT = new ChatMessage("tool", "probe_result");
+public final class ToolSupport {
+    /** Has the white space of a template's {@code tojson}. */
+    private static final ObjectWriter JSON = new ObjectMapper()
+            .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
+                            .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                            .withObjectEntrySpacing(Separators.Spacing.AFTER)
+                            .withArrayValueSpacing(Separators.Spacing.AFTER)
+                            .withObjectEmptySeparator("")
+                            .withArrayEmptySeparator(""))
+                    .withObjectIndenter(null)
+                    .withArrayIndenter(null));
+
+    private final boolean tools;
+    private final boolean calls;
+    private final boolean results;
+    private final boolean needsStringArguments;
+    private final boolean needsResultNames;
+    private final Set<CallIds.Kind> refusedIds = EnumSet.noneOf(CallIds.Kind.class);
+    private final List<CallFormat> formats = new ArrayList<>();
+
+    private ToolSupport(ToolProbe probe) {
+        ToolCall asObject = CallFormat.PROBE;
+        ToolCall asString = withStringArguments(asObject);
+        needsStringArguments =
+                (!probe.renders(asObject) || probe.rendersAsPython(asObject)) && probe.rendersAsJson(asString);
+        ToolCall call = needsStringArguments ? asString : asObject;
+        tools = probe.rendersTools();
+        calls = probe.renders(call);
+        results = probe.rendersResult(rendered(call), call.id(), call.name());
+        needsResultNames = results && !probe.rendersResult(rendered(call), call.id(), "");
+        for (CallIds.Kind kind : CallIds.Kind.values()) {
+            ToolCall other = new ToolCall(call.name(), call.arguments(), kind.example);
+            if (results
+                    ? !probe.rendersResult(rendered(other), other.id(), other.name())
+                    : calls && !probe.renders(other)) {
+                refusedIds.add(kind);
+            }
+        }
+        if (!calls) {
+            add(CallFormat.PLAIN);
+            probe.formatWithNullContent(asString)
+                    .or(() -> probe.formatWithNullContent(asObject))
+                    .ifPresent(this::add);
+            return;
+        }
+        probe.format(call).ifPresent(this::add);
+        if (!tools && !formats.isEmpty()) {
+            // the description of the tools asks for this format
+            add(CallFormat.PLAIN);
+        }
+    }
 
     public static ToolSupport of(OwnTemplate template) {
-        ArrayNode tools = JsonNodeFactory.instance.arrayNode();
-        ObjectNode function = tools.addObject().put("type", "function").putObject("function");
-        ObjectNode parameters =
-                function.put("name", "probe_tool").put("description", "Probes.").putObject("parameters");
-        parameters.put("type", "object").putArray("required");
-        parameters
-                .putObject("properties")
-                .putObject("key")
-                .put("type", "string")
-                .put("description", "A key.");
-
-        String called = render(template, null, QUESTION, CALL);
-        boolean calls = called.contains("probe_value");
-        return new ToolSupport(
-                render(template, tools, QUESTION).contains("probe_tool"),
-                calls,
-                render(template, null, QUESTION, calls ? CALL : ANSWER, RESULT).contains(RESULT.content()),
-                calls ? format(render(template, null, QUESTION, ANSWER), called) : Optional.of(CallFormat.PLAIN));
+        return new ToolSupport(new ToolProbe(template));
     }
 
-    /** The call is what replaces the text of an ordinary answer. */
-    private static Optional<CallFormat> format(String answered, String called) {
-        int at = answered.indexOf(ANSWER.content());
-        if (at < 0) {
-            return Optional.empty();
+    private List<ToolCall> rendered(ToolCall call) {
+        return calls ? List.of(call) : List.of();
+    }
+
+    private void add(CallFormat format) {
+        if (formats.stream().noneMatch(known -> known.marker().equals(format.marker()))) {
+            formats.add(format);
         }
-        String head = answered.substring(0, at).stripTrailing();
-        String tail = answered.substring(at + ANSWER.content().length()).stripLeading();
-        return called.startsWith(head) && called.substring(head.length()).endsWith(tail)
-                ? CallFormat.of(called.substring(head.length(), called.length() - tail.length()))
-                : Optional.empty();
-    }
-
-    /** Empty if the template refuses the messages. */
-    private static String render(OwnTemplate template, JsonNode tools, ChatMessage... messages) {
-        try {
-            return template.write(new ChatRequest(List.of(messages), tools, Map.of()), false, OwnTemplate.ANY_DAY)
-                    .toString();
-        } catch (RefusedConversation | UnknownConstruct e) {
-            return "";
+        if (format.marker().isEmpty()) {
+            formats.add(format.afterPythonTag());
         }
     }
 
-    /** The request with everything that the template would not render moved into the text of messages. */
+    /** Whether the template renders the definitions of tools. */
+    public boolean tools() {
+        return tools;
+    }
+
+    /** Whether it renders calls. */
+    public boolean calls() {
+        return calls;
+    }
+
+    /** Whether it renders messages with the role {@code tool}. */
+    public boolean results() {
+        return results;
+    }
+
+    /** How a prompt has earlier calls; empty if that format cannot be parsed. */
+    public Optional<CallFormat> calling() {
+        return formats.stream().findFirst();
+    }
+
+    /** All formats in which the model may write calls, starting with {@link #calling}. */
+    public List<CallFormat> formats() {
+        return List.copyOf(formats);
+    }
+
+    /**
+     * The request with the ids and arguments that the template needs, and with everything that it would not render moved into the
+     * text of messages. Later messages never change earlier ones, except that consecutive results may become one message.
+     */
     public ChatRequest adapt(ChatRequest request) {
         List<ChatMessage> messages = new ArrayList<>();
+        CallIds ids = new CallIds(refusedIds, needsResultNames);
         boolean afterResult = false;
         for (ChatMessage message : request.messages()) {
             boolean isResult = !results && message.role().equals("tool");
@@ -80,11 +128,11 @@ public record ToolSupport(boolean tools, boolean calls, boolean results, Optiona
                 messages.add(new ChatMessage(
                         "user", earlier + "<tool_response>\n" + message.content() + "\n</tool_response>"));
             } else {
-                messages.add(calls ? message : new ChatMessage(message.role(), message.text()));
+                messages.add(adaptCalls(ids.next(message)));
             }
             afterResult = isResult;
         }
-        if (tools || request.tools() == null) {
+        if (tools || request.tools() == null || messages.isEmpty()) {
             return new ChatRequest(messages, request.tools(), request.options());
         }
         ChatMessage first = messages.get(0);
@@ -92,8 +140,34 @@ public record ToolSupport(boolean tools, boolean calls, boolean results, Optiona
                 0,
                 first.role().equals("system")
                         ? ToolText.after(first, request.tools())
-                        : new ChatMessage(
-                                first.role(), ToolText.of(request.tools()) + "\n\n" + first.content(), first.calls()));
+                        : first.withContent(ToolText.of(request.tools()) + "\n\n" + first.content()));
         return new ChatRequest(messages, null, request.options());
+    }
+
+    private ChatMessage adaptCalls(ChatMessage message) {
+        if (message.calls().isEmpty() || (calls && !needsStringArguments)) {
+            return message;
+        }
+        return new ChatMessage(
+                message.role(),
+                calls ? message.content() : message.text(),
+                calls
+                        ? message.calls().stream()
+                                .map(ToolSupport::withStringArguments)
+                                .toList()
+                        : List.of(),
+                message.reasoning(),
+                message.callId(),
+                message.name());
+    }
+
+    private static ToolCall withStringArguments(ToolCall call) {
+        try {
+            return call.arguments().isTextual()
+                    ? call
+                    : new ToolCall(call.name(), TextNode.valueOf(JSON.writeValueAsString(call.arguments())), call.id());
+        } catch (JsonProcessingException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

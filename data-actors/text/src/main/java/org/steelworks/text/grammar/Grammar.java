@@ -24,7 +24,7 @@ public final class Grammar {
     final Kind kind;
     final List<Grammar> parts;
     final byte[] bytes;
-    /** The range of a byte's values, or of a repetition's count. */
+    /** The range of a byte's values, or of the count of a repetition or a marker. */
     final int least;
 
     final int most;
@@ -84,6 +84,12 @@ public final class Grammar {
     /** Any text without the marker, or any text up to its first marker and then {@code rest}. */
     public static Grammar textUntil(String marker, Grammar rest) {
         return new Grammar(Kind.TEXT_UNTIL, List.of(rest), marker.getBytes(StandardCharsets.UTF_8), 0, 0, 0);
+    }
+
+    /** Any text up to its first marker, which must come, and then {@code rest}. */
+    public static Grammar textThrough(String marker, Grammar rest) {
+        byte[] bytes = marker.getBytes(StandardCharsets.UTF_8);
+        return new Grammar(Kind.TEXT_UNTIL, List.of(rest), bytes, 1, 1, bytes.length + rest.shortest);
     }
 
     /** The length of the shortest text in bytes, or {@link Integer#MAX_VALUE} if that is less. */

@@ -55,7 +55,9 @@ final class Position {
                 into.push(then);
             }
             case TEXT_UNTIL -> {
-                into.push(then);
+                if (part.least == 0) {
+                    into.push(then);
+                }
                 return true;
             }
             case BYTE -> {

@@ -10,28 +10,33 @@ import org.junit.jupiter.api.Test;
 class CallScannerTest {
     private static final String CALL = "<tool_call>\n{\"name\": \"tide\", \"arguments\": {\"at\": 1.50}}\n</tool_call>";
     private static final String FOUND = "[tide {\"at\": 1.50}]";
-    private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}");
+    private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
 
     /** The parts of an answer, which must be the same for pieces of every size. */
     private static String scan(CallFormat format, int mostCalls, String answer) {
         Set<String> results = new HashSet<>();
         for (int size = 1; size <= answer.length(); size++) {
             StringBuilder parts = new StringBuilder();
-            CallScanner scanner = new CallScanner(format, Set.of("tide"), mostCalls, new CallScanner.Listener() {
-                @Override
-                public void text(String text) {
-                    parts.append(text);
-                }
+            CallScanner scanner =
+                    new CallScanner(List.of(format), Set.of("tide"), mostCalls, new CallScanner.Listener() {
+                        @Override
+                        public void text(String text) {
+                            parts.append(text);
+                        }
 
-                @Override
-                public void call(String name, String arguments) {
-                    parts.append('[').append(name).append(' ').append(arguments).append(']');
-                }
-            });
+                        @Override
+                        public void call(String name, String arguments) {
+                            parts.append('[')
+                                    .append(name)
+                                    .append(' ')
+                                    .append(arguments)
+                                    .append(']');
+                        }
+                    });
             for (int at = 0; at < answer.length(); at += size) {
                 scanner.accept(answer.substring(at, Math.min(answer.length(), at + size)));
             }
-            scanner.end();
+            scanner.end(true);
             results.add(parts.toString());
         }
         assertThat(results).hasSize(1);

@@ -20,6 +20,7 @@ import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.node.http.HttpSettings;
 import org.steelworks.ops.node.wiring.EndSignals;
+import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ServeSystemSettings;
 import org.steelworks.ops.serve.Serving;
 import picocli.CommandLine.Command;
@@ -118,6 +119,13 @@ public final class ServeCommand implements Callable<Integer> {
                     + " machine's memory).")
     private String memory;
 
+    @Option(
+            names = "--reasoning",
+            paramLabel = "MODE",
+            description = "Where the API returns a model's reasoning: inline (in content, the default) or separate"
+                    + " (in reasoning_content).")
+    private ReasoningOutput reasoning = ReasoningOutput.INLINE;
+
     @Mixin
     private InferenceOptions device;
 
@@ -140,7 +148,18 @@ public final class ServeCommand implements Callable<Integer> {
         }
         List<String> local = all.stream().map(this::local).toList();
         Serving.Options options = new Serving.Options(
-                local, tokenizer, host, port, key(), tls(), device.chosen(), bytes(), slots, waiting, allowedHosts);
+                local,
+                tokenizer,
+                host,
+                port,
+                key(),
+                tls(),
+                device.chosen(),
+                bytes(),
+                slots,
+                waiting,
+                allowedHosts,
+                reasoning);
         CompletableFuture<Integer> end = EndSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();

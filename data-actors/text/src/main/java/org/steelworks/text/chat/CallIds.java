@@ -1,0 +1,139 @@
+package org.steelworks.text.chat;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Replaces the call ids of one conversation that its template would refuse, and keeps each result linked to its call. The new ids
+ * of a message depend only on it and on earlier messages.
+ */
+final class CallIds {
+    /** The kinds of ids that templates distinguish. */
+    enum Kind {
+        MISSING("", ""),
+        NINE_ALPHANUMERIC("[A-Za-z0-9]{9}", CallFormat.ID),
+        SHORT(".{1,8}", "call_1"),
+        NINE(".{9}", "call_0001"),
+        LONG(".*", "call_0123456789abcdef");
+
+        final String example;
+        private final Pattern pattern;
+
+        Kind(String pattern, String example) {
+            this.pattern = Pattern.compile(pattern, Pattern.DOTALL);
+            this.example = example;
+        }
+
+        static Kind of(String id) {
+            return Stream.of(values())
+                    .filter(kind -> kind.pattern.matcher(id).matches())
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private static final class Pending {
+        private final ToolCall call;
+        private boolean isAnswered;
+
+        Pending(ToolCall call) {
+            this.call = call;
+        }
+    }
+
+    /** What a result may know about its call. An empty field matches any call. */
+    private record Key(String id, String name) {}
+
+    private static final Key ANY = new Key("", "");
+
+    private final Set<Kind> refused;
+    private final boolean needsNames;
+    private final Set<String> used = new HashSet<>();
+    private final Map<String, ToolCall> byOriginalId = new HashMap<>();
+    /** The calls of the latest assistant turn, in order. */
+    private Map<Key, Deque<Pending>> pending = new HashMap<>();
+
+    private boolean afterCalls;
+    private int position;
+
+    /** @param needsNames whether a result must have the name of its function */
+    CallIds(Set<Kind> refused, boolean needsNames) {
+        this.refused = refused;
+        this.needsNames = needsNames;
+    }
+
+    /** Adapts the next message of the conversation. */
+    ChatMessage next(ChatMessage message) {
+        if (refused.isEmpty() && !needsNames) {
+            return message;
+        }
+        if (!afterCalls && !message.calls().isEmpty()) {
+            pending = new HashMap<>();
+        }
+        afterCalls = !message.calls().isEmpty();
+        List<ToolCall> calls = message.calls().stream().map(this::call).toList();
+        String id = message.callId();
+        String name = message.name();
+        if (message.role().equals("tool")) {
+            ToolCall call = callOf(message);
+            if (refused.contains(Kind.of(id))) {
+                id = call == null ? accepted(id) : call.id();
+            }
+            if (needsNames && name.isEmpty() && call != null) {
+                name = call.name();
+            }
+        }
+        return new ChatMessage(message.role(), message.content(), calls, message.reasoning(), id, name);
+    }
+
+    private ToolCall call(ToolCall original) {
+        ToolCall call = new ToolCall(original.name(), original.arguments(), accepted(original.id()));
+        Pending entry = new Pending(call);
+        for (Key key : List.of(ANY, new Key(original.id(), ""), new Key("", original.name()))) {
+            pending.computeIfAbsent(key, absent -> new ArrayDeque<>()).add(entry);
+        }
+        if (!original.id().isEmpty()) {
+            byOriginalId.put(original.id(), call);
+        }
+        return call;
+    }
+
+    /** The call that a result answers, by id, else by name, else by order; null if there is none. */
+    private ToolCall callOf(ChatMessage result) {
+        ToolCall known = byOriginalId.get(result.callId());
+        for (Key key :
+                known == null ? List.of(new Key("", result.name()), ANY) : List.of(new Key(result.callId(), ""))) {
+            Deque<Pending> calls = pending.get(key);
+            while (calls != null && !calls.isEmpty()) {
+                Pending first = calls.remove();
+                if (!first.isAnswered) {
+                    first.isAnswered = true;
+                    return first.call;
+                }
+            }
+        }
+        return known;
+    }
+
+    private String accepted(String id) {
+        if (!refused.contains(Kind.of(id))) {
+            position++;
+            used.add(id);
+            return id;
+        }
+        String numbered;
+        do {
+            String digits = String.format(Locale.ROOT, "%05d", ++position);
+            numbered = "call".substring(0, CallFormat.ID.length() - digits.length()) + digits;
+        } while (used.contains(numbered));
+        return numbered;
+    }
+}

@@ -1,0 +1,110 @@
+package org.steelworks.text.chat;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Recognizes the parts of a call in one {@link CallFormat}. White space around tags may differ from the template's. */
+final class CallSyntax {
+    /** @param arguments a JSON object, as the model wrote it */
+    record Call(String name, String arguments) {}
+
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final String SPACE = "\\s*+";
+    private static final Set<String> LABELS = Set.of("name", "id", "type");
+
+    /** The first call through the brace that opens its JSON object. Group 1 is the name, if that precedes the object. */
+    final Pattern first;
+    /** The same for a call that directly follows another. */
+    final Pattern next;
+    /** What follows the JSON object of every call. */
+    final Pattern terminator;
+    /** What follows the terminator of the last call. */
+    final Pattern last;
+    /** Whether no tag marks a call. */
+    final boolean isBare;
+
+    private final boolean isObject;
+    private final Set<String> names;
+
+    /** @param names of the functions that may be called */
+    CallSyntax(CallFormat format, Set<String> names) {
+        this.names = names;
+        isObject = format.isObject();
+        isBare = format.opening().isEmpty();
+        String name = isObject
+                ? "()"
+                : names.stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
+                        + loosely(format.beforeArguments());
+        String head = SPACE + name + SPACE + "\\{";
+        int shared = format.terminator().length();
+        String opening = loosely(format.opening());
+        first = Pattern.compile(opening + head);
+        next = Pattern.compile("(?:" + loosely(format.separator().substring(shared)) + "|" + opening + ")" + head);
+        terminator = Pattern.compile(loosely(format.terminator()));
+        last = Pattern.compile(loosely(format.closing().substring(shared)));
+    }
+
+    private static String loosely(String part) {
+        return Stream.of(part, CallFormat.withoutId(part))
+                .distinct()
+                .map(text -> Stream.of(text.split("\\s+|(?<=[>\\]])"))
+                        .filter(word -> !word.isBlank())
+                        .map(word -> SPACE + Pattern.quote(word).replace(CallFormat.ID, "\\E[\\w-]++\\Q"))
+                        .collect(Collectors.joining()))
+                .collect(Collectors.joining("|", "(?:", ")"));
+    }
+
+    /**
+     * The call that a JSON object describes; empty if it is malformed or names an unknown function.
+     *
+     * @param name group 1 of {@link #first} or {@link #next}
+     */
+    Optional<Call> parse(String name, String json) {
+        try {
+            Call call = isObject ? fields(json) : new Call(name, json);
+            return names.contains(call.name()) && isJsonObject(call.arguments()) ? Optional.of(call) : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Call fields(String json) throws IOException {
+        String name = "";
+        String arguments = null;
+        boolean hasOtherKeys = false;
+        try (JsonParser parser = JSON.createParser(json.toCharArray())) {
+            parser.nextToken();
+            for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
+                JsonToken value = parser.nextToken();
+                int from = (int) parser.currentTokenLocation().getCharOffset();
+                parser.skipChildren();
+                if (key.equals("name") && value == JsonToken.VALUE_STRING) {
+                    name = parser.getText();
+                } else if (!key.equals("arguments") && !key.equals("parameters")) {
+                    hasOtherKeys |= !LABELS.contains(key);
+                } else if (value == JsonToken.START_OBJECT) {
+                    arguments =
+                            json.substring(from, (int) parser.currentLocation().getCharOffset());
+                } else if (value != JsonToken.VALUE_NULL) {
+                    arguments = parser.getText();
+                }
+            }
+        }
+        // other keys may be misplaced arguments, which an empty object would lose
+        return new Call(name, arguments != null ? arguments : hasOtherKeys ? "" : "{}");
+    }
+
+    private static boolean isJsonObject(String text) throws IOException {
+        try (JsonParser parser = JSON.createParser(text)) {
+            return parser.nextToken() == JsonToken.START_OBJECT
+                    && parser.skipChildren().nextToken() == null;
+        }
+    }
+}

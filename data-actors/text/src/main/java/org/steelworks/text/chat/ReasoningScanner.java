@@ -1,0 +1,85 @@
+package org.steelworks.text.chat;
+
+/**
+ * Separates the reasoning at the start of an answer from the rest while it is generated. The result does not depend on how the
+ * answer is cut into pieces. Reasoning that is never closed lasts to the end.
+ */
+public final class ReasoningScanner {
+    /**
+     * What has become certain. {@code block}, {@code gap} and {@code answer} together are the generated text.
+     *
+     * @param block the reasoning as written, with its tags
+     * @param reasoning the block without its tags and the white space next to them
+     * @param gap white space between the block and the answer
+     */
+    public record Parts(String block, String reasoning, String gap, String answer) {}
+
+    private enum State {
+        START,
+        INSIDE,
+        GAP,
+        ANSWER
+    }
+
+    private final boolean startsInside;
+    private State state = State.START;
+    private String held = "";
+    private boolean hasReasoning;
+
+    /** @param startsInside whether the prompt has opened the reasoning */
+    public ReasoningScanner(boolean startsInside) {
+        this.startsInside = startsInside;
+    }
+
+    /** Reads the next piece of the answer. */
+    public Parts accept(String piece) {
+        held += piece;
+        return scan(false);
+    }
+
+    /** Returns what was held back. */
+    public Parts end() {
+        return scan(true);
+    }
+
+    private Parts scan(boolean isLast) {
+        String block = "";
+        String reasoning = "";
+        String gap = "";
+        if (state == State.START) {
+            String start = held.stripLeading();
+            if (start.startsWith(Reasoning.OPEN)) {
+                block = take(held.length() - start.length() + Reasoning.OPEN.length());
+                state = State.INSIDE;
+            } else if (isLast || !Reasoning.OPEN.startsWith(start)) {
+                state = startsInside ? State.INSIDE : State.ANSWER;
+            }
+        }
+        if (state == State.INSIDE) {
+            int close = held.indexOf(Reasoning.CLOSE);
+            int end = close >= 0 ? close : isLast ? held.length() : possibleClose();
+            String certain = held.substring(0, end).stripTrailing();
+            reasoning = hasReasoning ? certain : certain.stripLeading();
+            hasReasoning |= !certain.isEmpty();
+            block += take(close >= 0 ? close + Reasoning.CLOSE.length() : isLast ? end : certain.length());
+            state = close >= 0 ? State.GAP : State.INSIDE;
+        }
+        if (state == State.GAP) {
+            gap = take(held.length() - held.stripLeading().length());
+            state = held.isEmpty() ? State.GAP : State.ANSWER;
+        }
+        return new Parts(block, reasoning, gap, state == State.ANSWER ? take(held.length()) : "");
+    }
+
+    /** Where an incomplete closing tag starts, or the end of the held text. */
+    private int possibleClose() {
+        int at = held.lastIndexOf(Reasoning.CLOSE.charAt(0));
+        return at >= 0 && Reasoning.CLOSE.startsWith(held.substring(at)) ? at : held.length();
+    }
+
+    private String take(int length) {
+        String taken = held.substring(0, length);
+        held = held.substring(length);
+        return taken;
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.text.chat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
+
+/** Renders example conversations, to find out how a chat template treats tools. */
+final class ToolProbe {
+    private static final ChatMessage QUESTION = new ChatMessage("user", "One?");
+    private static final ChatMessage ANSWER = new ChatMessage("assistant", "probe_answer");
+    private static final String VALUE = "probe_value";
+    private static final Pattern EMPTY_REASONING =
+            Pattern.compile("(?:" + Reasoning.OPEN + "\\s*)?" + Reasoning.CLOSE + "\\s*");
+
+    private final OwnTemplate template;
+    /** Null if the template does not render tools. Some templates render calls only if there are tools. */
+    private final JsonNode tools;
+
+    ToolProbe(OwnTemplate template) {
+        this.template = template;
+        ArrayNode example = JsonNodeFactory.instance.arrayNode();
+        ObjectNode function = example.addObject().put("type", "function").putObject("function");
+        ObjectNode parameters =
+                function.put("name", "probe_tool").put("description", "Probes.").putObject("parameters");
+        parameters.put("type", "object").putArray("required");
+        parameters
+                .putObject("properties")
+                .putObject("key")
+                .put("type", "string")
+                .put("description", "A key.");
+        this.tools = render(example, QUESTION).contains("probe_tool") ? example : null;
+    }
+
+    boolean rendersTools() {
+        return tools != null;
+    }
+
+    boolean renders(ToolCall call) {
+        return called(call).contains(VALUE);
+    }
+
+    boolean rendersAsJson(ToolCall call) {
+        return CallFormat.PROBE_ARGUMENTS.matcher(called(call)).find();
+    }
+
+    /** Whether the template prints the arguments as they are, which gives Python's notation for an object. */
+    boolean rendersAsPython(ToolCall call) {
+        return called(call).contains("'" + VALUE + "'}");
+    }
+
+    /** @param calls of the answer before the result; none for a template that does not render calls */
+    boolean rendersResult(List<ToolCall> calls, String id, String name) {
+        ChatMessage result = new ChatMessage("tool", "probe_result", List.of(), "", id, name);
+        return render(tools, QUESTION, calls.isEmpty() ? ANSWER : new ChatMessage("assistant", "", calls), result)
+                .contains(result.content());
+    }
+
+    Optional<CallFormat> format(ToolCall call) {
+        String twice = called(call, call);
+        return format(twice).or(() -> format(called(call)).filter(one -> twice.isEmpty() || one.isObject()));
+    }
+
+    /** The calls are what replaces the text of an ordinary answer. */
+    private Optional<CallFormat> format(String rendered) {
+        String called = EMPTY_REASONING.matcher(rendered).replaceAll("");
+        String answered =
+                EMPTY_REASONING.matcher(render(tools, QUESTION, ANSWER)).replaceAll("");
+        int at = answered.indexOf(ANSWER.content());
+        if (at < 0 || !called.contains(VALUE)) {
+            return Optional.empty();
+        }
+        String head = answered.substring(0, at).stripTrailing();
+        String tail = answered.substring(at + ANSWER.content().length()).strip();
+        int end = tail.isEmpty() ? called.length() : called.indexOf(tail, called.lastIndexOf(VALUE));
+        return called.startsWith(head) && end >= head.length()
+                ? CallFormat.of(called.substring(head.length(), end))
+                : Optional.empty();
+    }
+
+    /** The format of a template that renders calls only in a message whose content is null, as DeepSeek-R1's does. */
+    Optional<CallFormat> formatWithNullContent(ToolCall call) {
+        ArrayNode messages = JsonNodeFactory.instance.arrayNode();
+        messages.addObject().put("role", QUESTION.role()).put("content", QUESTION.content());
+        ArrayNode calls = messages.addObject()
+                .put("role", ANSWER.role())
+                .putNull("content")
+                .putArray("tool_calls");
+        ObjectNode entry = calls.addObject().put("id", call.id()).put("type", "function");
+        entry.putObject("function").put("name", call.name()).set("arguments", call.arguments());
+        calls.add(entry);
+        TemplateValues json = new TemplateValues(MarkedText::of, MarkedText::of);
+        Map<String, Object> values = new HashMap<>(template.tokens());
+        values.put("messages", json.of(messages));
+        values.put("tools", json.of(tools));
+        return format(unlessRefused(() -> template.program().render(values, OwnTemplate.ANY_DAY)));
+    }
+
+    private String called(ToolCall... calls) {
+        return render(tools, QUESTION, new ChatMessage("assistant", "", List.of(calls)));
+    }
+
+    private String render(JsonNode given, ChatMessage... messages) {
+        return unlessRefused(
+                () -> template.write(new ChatRequest(List.of(messages), given, Map.of()), false, OwnTemplate.ANY_DAY));
+    }
+
+    /** Empty if the template refuses the messages. */
+    private static String unlessRefused(Supplier<MarkedText> rendering) {
+        try {
+            return rendering.get().toString();
+        } catch (RefusedConversation | UnknownConstruct e) {
+            return "";
+        }
+    }
+}
