@@ -47,7 +47,8 @@ final class ExampleKeys {
                 new ValueType.Choice(ExamplesSpec.TEMPLATES),
                 builtIn("qwen"),
                 TUNING,
-                "Chat template; model: the model's own template, which is the default if it differs from " + "qwen.");
+                "Chat template; model: the model's own template, which is the default if it differs from qwen; plain:"
+                        + " role names as text, the default for a model with neither a template nor ChatML tokens.");
         key(
                 "data.system",
                 new ValueType.TextOrNull(),

@@ -75,7 +75,7 @@ public final class TemplateDefault {
             template = templates.apply(start);
         } else if (before.kind().tunes()) {
             ExamplesSpec earlier = before.examples();
-            boolean isOwn = earlier.template().equals(ExamplesSpec.MODEL)
+            boolean isOwn = List.of(ExamplesSpec.MODEL, ExamplesSpec.PLAIN).contains(earlier.template())
                     || earlier.system() != null
                     || earlier.thinking() != Thinking.AUTO;
             template = isOwn ? ExamplesSpec.MODEL : ExamplesSpec.QWEN;

@@ -41,8 +41,11 @@ public record ExamplesSpec(
     public static final String QWEN = "qwen";
     /** The chat template that lies with the model. */
     public static final String MODEL = "model";
+    /** A format for base models that needs no special token but the end of text. */
+    public static final String PLAIN = "plain";
+
     /** Chat formats. */
-    public static final List<String> TEMPLATES = List.of(QWEN, "qwen-2024", MODEL);
+    public static final List<String> TEMPLATES = List.of(QWEN, "qwen-2024", MODEL, PLAIN);
     /** What a special token is that a message spells. */
     public static final List<String> SPECIAL_IN_TEXT = List.of("text", "token");
 

@@ -15,6 +15,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
@@ -239,7 +240,7 @@ public final class LanguageModel implements AutoCloseable {
 
     /** The Jinja text of {@link #chat}; empty where neither training nor the tokenizer gives one. */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
-        return trained.isEmpty() ? tokenizer().chatTemplate() : trained.map(TrainedPrompt::template);
+        return trained.isEmpty() ? TemplateRule.untrained(tokenizer()) : trained.map(TrainedPrompt::template);
     }
 
     /** Whether it was fine-tuned here, so that {@link #chat} gives the default system message of its training. */

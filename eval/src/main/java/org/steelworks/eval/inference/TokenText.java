@@ -1,6 +1,7 @@
 package org.steelworks.eval.inference;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -12,11 +13,15 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class TokenText {
     private static final char INCOMPLETE = '\uFFFD';
 
+    /** How a prompt of the plain format ends. The model generates the space after it. */
+    private static final String PLAIN_OPENING = "Assistant:";
+
     private final Tokenizer tokenizer;
     private final boolean skipSpecial;
     /** Tokens of the last piece, then those held back. */
     private final List<Integer> tokens = new ArrayList<>();
 
+    private boolean dropsSpace;
     private int given;
     /** Of the tokens of the last piece, without those before them. */
     private String givenText = "";
@@ -35,6 +40,21 @@ public final class TokenText {
         }
         text.end();
         return text;
+    }
+
+    /** For the answer to a chat prompt. The space that the plain format has before an answer is not part of its text. */
+    public static TokenText answering(Tokenizer tokenizer, int[] prompt) {
+        if (!spacePrecedesAnswer(tokenizer, prompt)) {
+            return new TokenText(tokenizer, true);
+        }
+        TokenText text = continuing(tokenizer);
+        text.dropsSpace = true;
+        return text;
+    }
+
+    static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
+        int[] last = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_OPENING.length()), prompt.length);
+        return tokenizer.decode(last, false).endsWith(PLAIN_OPENING);
     }
 
     /** What the text grows by with a token; empty while a character is not complete. */
@@ -59,6 +79,8 @@ public final class TokenText {
         tokens.subList(0, given).clear();
         given = tokens.size();
         givenText = text();
-        return piece;
+        boolean drops = dropsSpace && piece.startsWith(" ");
+        dropsSpace = false;
+        return drops ? piece.substring(1) : piece;
     }
 }

@@ -7,6 +7,7 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Which rows a fine-tuning run needs.
@@ -37,13 +38,21 @@ public record RowsRequest(
      * @throws InvalidTokenizer where the recipe asks for the model's and the model has none, or for thinking that it lacks
      */
     public ChatTemplateText template() throws IOException {
-        ChatTemplateText named = TemplateRule.trained(
-                        examples.template(),
-                        examples.system(),
-                        own == null ? ChatTemplateText.in(tokenizer) : Optional.of(own))
-                .orElseThrow(() -> new InvalidTokenizer("tokenizer " + tokenizer
-                        + " has no chat template; set data.template to qwen, or put the model's template into "
-                        + "chat_template.jinja"));
-        return ThinkingRule.apply(named, examples.thinking(), "data.thinking");
+        Optional<ChatTemplateText> named = TemplateRule.trained(examples.template(), examples.system(), ofModel());
+        if (named.isEmpty()) {
+            throw new InvalidTokenizer("tokenizer " + tokenizer + " has no chat template; set data.template to "
+                    + TemplateRule.defaultName(Optional.empty(), tokenizer)
+                    + ", or put the model's template into chat_template.jinja");
+        }
+        return ThinkingRule.apply(named.get(), examples.thinking(), "data.thinking");
+    }
+
+    private Optional<ChatTemplateText> ofModel() throws IOException {
+        if (examples.template().equals(ExamplesSpec.PLAIN)) {
+            try (Tokenizer words = Tokenizer.open(tokenizer)) {
+                return Optional.of(TemplateRule.plain(words));
+            }
+        }
+        return own == null ? ChatTemplateText.in(tokenizer) : Optional.of(own);
     }
 }

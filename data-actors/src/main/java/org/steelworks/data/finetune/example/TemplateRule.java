@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -12,13 +13,21 @@ import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.OwnTemplate;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Decides which chat template a fine-tuning run is trained with. The result is Jinja text, so that the same template serves
  * training, generation and transformers.
  */
 public final class TemplateRule {
-    private static final ChatTemplateText QWEN = new ChatTemplateText("data.template qwen", resource(), Map.of());
+    private static final ChatTemplateText QWEN =
+            new ChatTemplateText("data.template qwen", resource("qwen.jinja"), Map.of());
+
+    private static final String PLAIN = resource("plain.jinja");
+
+    /** The tokens are part of the text, so that the template renders the same whatever a reader knows of the tokenizer. */
+    private static final String PLAIN_TOKENS = "{%%- set text_start = '%s' %%}\n{%%- set answer_end = '%s' %%}\n";
 
     /** Jinja drops the line feed after the last tag, so the template that follows renders as it does alone. */
     private static final String DEFAULT_SYSTEM = "{%%- if messages[0]['role'] != 'system' %%}"
@@ -30,9 +39,40 @@ public final class TemplateRule {
      * The value of {@code data.template} where a recipe does not give one.
      *
      * @param own the starting model's template
+     * @param tokenizer its folder, which is read only if there is no template
      */
-    public static String defaultName(Optional<ChatTemplateText> own) {
-        return own.isEmpty() || isQwen(own.get()) ? ExamplesSpec.QWEN : ExamplesSpec.MODEL;
+    public static String defaultName(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
+        if (own.isPresent()) {
+            return isQwen(own.get()) ? ExamplesSpec.QWEN : ExamplesSpec.MODEL;
+        }
+        try (Tokenizer words = Tokenizer.open(tokenizer)) {
+            return hasChatMl(words) ? ExamplesSpec.QWEN : ExamplesSpec.PLAIN;
+        }
+    }
+
+    /** The template of a model that was not fine-tuned here: its own, or the plain format if it lacks ChatML's tokens too. */
+    public static Optional<ChatTemplateText> untrained(Tokenizer words) throws IOException {
+        Optional<ChatTemplateText> own = words.chatTemplate();
+        return own.isPresent() || hasChatMl(words) || words.endOfText().isEmpty() ? own : Optional.of(plain(words));
+    }
+
+    /**
+     * The plain format with the BOS and end tokens of a tokenizer.
+     *
+     * @throws InvalidTokenizer if it has no end token
+     */
+    public static ChatTemplateText plain(Tokenizer words) throws IOException {
+        int end = words.endOfText()
+                .orElseThrow(() -> new InvalidTokenizer(words
+                        + " names no end token, which data.template plain needs to end an answer; set eos_token in its"
+                        + " tokenizer_config.json"));
+        String tokens = PLAIN_TOKENS.formatted(
+                escaped(words.decode(words.promptStart(), false)), escaped(words.decode(new int[] {end}, false)));
+        return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
+    }
+
+    private static boolean hasChatMl(Tokenizer words) {
+        return words.encode(ChatTemplate.START).length == 1 && words.encode(ChatTemplate.END).length == 1;
     }
 
     /**
@@ -40,24 +80,30 @@ public final class TemplateRule {
      *
      * @param name the value of {@code data.template}
      * @param system the value of {@code data.system}, or null
-     * @param own the starting model's template, which is kept where it renders the same text
+     * @param own the starting model's template, which is kept where it renders the same text; for {@code plain}, the result of
+     *     {@link #plain}
      */
     public static Optional<ChatTemplateText> trained(String name, String system, Optional<ChatTemplateText> own) {
-        Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL)
+        Optional<ChatTemplateText> named = name.equals(ExamplesSpec.MODEL) || name.equals(ExamplesSpec.PLAIN)
                 ? own
                 : own.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
         return system == null ? named : named.map(template -> withSystem(template, system));
     }
 
     private static ChatTemplateText withSystem(ChatTemplateText template, String system) {
-        String literal = system.replace("\\", "\\\\")
+
+        return new ChatTemplateText(
+                template.where() + " with data.system",
+                DEFAULT_SYSTEM.formatted(escaped(system)) + template.text(),
+                template.tokens());
+    }
+
+    /** The content of a Jinja string in single quotes. */
+    private static String escaped(String text) {
+        return text.replace("\\", "\\\\")
                 .replace("'", "\\'")
                 .replace("\n", "\\n")
                 .replace("\r", "\\r");
-        return new ChatTemplateText(
-                template.where() + " with data.system",
-                DEFAULT_SYSTEM.formatted(literal) + template.text(),
-                template.tokens());
     }
 
     private static boolean isQwen(ChatTemplateText template) {
@@ -70,8 +116,8 @@ public final class TemplateRule {
         }
     }
 
-    private static String resource() {
-        try (InputStream in = TemplateRule.class.getResourceAsStream("qwen.jinja")) {
+    private static String resource(String name) {
+        try (InputStream in = TemplateRule.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

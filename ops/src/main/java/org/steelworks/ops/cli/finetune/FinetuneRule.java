@@ -57,9 +57,9 @@ record FinetuneRule(Model model, Data data, Method method) {
 
     /**
      * @param dense false for Steel's mixtures, which take neither packing nor adapters
-     * @param chats whether it has a chat template, and so knows the token that ends an answer
+     * @param knowsMarkers whether it was trained on the special tokens of the chat format
      */
-    record Model(long parameters, int width, int context, boolean dense, boolean chats) {
+    record Model(long parameters, int width, int context, boolean dense, boolean knowsMarkers) {
         boolean isToy() {
             return parameters < TOY_PARAMETERS;
         }
@@ -155,8 +155,8 @@ record FinetuneRule(Model model, Data data, Method method) {
         if (!fits(machine, smallest(false))) {
             return new Reasoned(true, "full training does not fit into memory");
         }
-        if (!model.chats() && data.kind() != RunKind.PRETRAIN) {
-            return new Reasoned(false, "the model has no chat template, so its embeddings must learn the turn markers");
+        if (!model.knowsMarkers() && data.kind() != RunKind.PRETRAIN) {
+            return new Reasoned(false, "the model's embeddings must learn the turn markers of the chat format");
         }
         return new Reasoned(true, "it is faster than full training and learns as much from this amount of data");
     }

@@ -12,12 +12,15 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -35,6 +38,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.jobs.files.StartingModel;
+import org.steelworks.ops.jobs.finetune.UntrainedEnd;
 import org.steelworks.ops.jobs.finetune.Workload;
 import org.steelworks.ops.jobs.machine.MachineFacts;
 import org.steelworks.ops.jobs.plan.Layout;
@@ -205,23 +209,45 @@ final class Planner implements FinetuneRule.Machine {
         addObjective();
         writeSample();
         probed = List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
-        Recipe recipe = read(draft.withAll(probed)
-                .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
-                .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
+        Recipe recipe = sampleRecipe();
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.spec().examples().template());
         Lengths lengths = Lengths.of(recipe.spec());
+        HubRecipes.download(command, recipe);
+        Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.spec());
+        if (untrained.isPresent() && untrained.get().plainWorks() && mayUsePlain(recipe)) {
+            say.accept("Format: plain, because the model was not trained on the end token "
+                    + untrained.get().token() + " of its chat format");
+            draft = draft.with("data.template", ExamplesSpec.PLAIN);
+            recipe = sampleRecipe();
+            lengths = Lengths.of(recipe.spec());
+            untrained = Optional.empty();
+        }
         if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             lengths = withEmptySystem(lengths);
         }
         ModelSpec model = recipe.spec().model().spec();
-        boolean chats = StartingModel.of(recipe.spec().model()).template().isPresent();
+        boolean knowsMarkers = untrained.isEmpty()
+                && (recipe.spec().examples().template().equals(ExamplesSpec.PLAIN)
+                        || StartingModel.of(recipe.spec().model()).template().isPresent());
         FinetuneRule rule =
-                rule(model, chats, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
+                rule(model, knowsMarkers, new FinetuneRule.Data(kind, split.train(), lengths.all(), lengths.answer()));
         if (kind == RunKind.GRPO) {
-            chooseSampling(recipe, rule.longest(), lengths);
+            chooseSampling(rule.longest(), lengths);
         }
         return rule;
+    }
+
+    private Recipe sampleRecipe() {
+        return read(draft.withAll(probed)
+                .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
+                .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
+    }
+
+    /** The user's own template stays. So does the model's with {@code --full}, which can learn the end token from given answers. */
+    private boolean mayUsePlain(Recipe recipe) {
+        return TemplateDefault.applies(recipe)
+                && (request.method() != FinetuneRule.Method.FULL || kind == RunKind.GRPO);
     }
 
     private static String name(DataLayout.Content content) {
@@ -287,9 +313,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     /** The reference answers may be bare numbers, so the starting model's own answers show how long completions are. */
-    private void chooseSampling(Recipe recipe, int promptTokens, Lengths prompts)
-            throws IOException, InterruptedException {
-        HubRecipes.download(command, recipe);
+    private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
         RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .spec();
         HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, request.seconds());
@@ -314,14 +338,14 @@ final class Planner implements FinetuneRule.Machine {
                 .toList();
     }
 
-    private FinetuneRule rule(ModelSpec model, boolean chats, FinetuneRule.Data data) {
+    private FinetuneRule rule(ModelSpec model, boolean knowsMarkers, FinetuneRule.Data data) {
         layers = model.layers();
         FinetuneRule.Model size = new FinetuneRule.Model(
                 ParameterTable.of(model.base()).elements(),
                 model.hiddenSize(),
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
-                chats);
+                knowsMarkers);
         // a toy model's products are too small to gain from threads or bf16
         boolean mixed = !size.isToy() && DeviceFacts.multipliesBfloat16(Placement.HOST);
         draft = draft.with("train.precision", mixed ? "bf16-mixed" : "fp32");

@@ -2,6 +2,7 @@ package org.steelworks.ops.jobs.files;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
@@ -14,6 +15,7 @@ import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.jobs.hub.RepositoryFiles;
+import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 
@@ -61,14 +63,29 @@ public record StartingModel(
     static String defaultTemplate(ModelSource model) {
         try {
             if (model.init() != null) {
-                return TemplateRule.defaultName(of(model).template());
+                StartingModel start = of(model);
+                return defaultTemplate(start.template(), start.tokenizer());
             }
-            return TemplateRule.defaultName(
-                    model.tokenizer() == null ? Optional.empty() : ChatTemplateText.in(Path.of(model.tokenizer())));
+            if (model.tokenizer() == null) {
+                return ExamplesSpec.QWEN;
+            }
+            Path tokenizer = Path.of(model.tokenizer());
+            return defaultTemplate(ChatTemplateText.in(tokenizer), tokenizer);
         } catch (IOException e) {
             // a recipe may name a tokenizer that is not there yet; the run reads the same files and reports what is
             // wrong
             return ExamplesSpec.QWEN;
         }
+    }
+
+    private static String defaultTemplate(Optional<ChatTemplateText> own, Path tokenizer) throws IOException {
+        if (own.isPresent() || RepositoryFiles.usable(tokenizer, HubPart.TOKENIZER)) {
+            return TemplateRule.defaultName(own, tokenizer);
+        }
+        // A hub model's vocabulary is not downloaded yet, but this file lists its special tokens.
+        String config = Files.readString(tokenizer.resolve("tokenizer_config.json"));
+        return config.contains(ChatTemplate.START) && config.contains(ChatTemplate.END)
+                ? ExamplesSpec.QWEN
+                : ExamplesSpec.PLAIN;
     }
 }
