@@ -75,8 +75,7 @@ final class Requests {
         List<Grammar> grammars = List.of();
         if (separate || !tools.callable().isEmpty()) {
             boolean startsInside = model.opensReasoning(conversation);
-            boolean mayReason =
-                    (output == ReasoningOutput.SEPARATE || model.reasons()) && !model.closesReasoning(prompt);
+            boolean mayReason = model.reasons() && !model.closesReasoning(prompt);
             reasoning = Optional.of(new ReasoningOptions(startsInside, separate));
             grammars = grammar.afterReasoning(startsInside, mayReason);
         }

@@ -120,6 +120,25 @@ class ChatPageTest {
     }
 
     @Test
+    void shouldShowSeparateReasoningUntilTheAnswerIsComplete() {
+        open("en-GB", 1280);
+        server.hold();
+        server.answer(new FixedAnswers.Answer.Pieces("It is <b>night</b>.", List.of("Yes.")));
+        Locator reasoning = page.locator(".reasoning div");
+
+        ask("Is it dark?");
+        assertThat(reasoning).hasText("It is <b>night</b>.");
+        assertThat(reasoning).isVisible();
+        server.letGo(1);
+
+        assertThat(answer()).hasText("Yes.");
+        assertThat(reasoning).isHidden();
+        page.click(".reasoning summary");
+        assertThat(reasoning).isVisible();
+        picture("chat-reasoning");
+    }
+
+    @Test
     void shouldShowCodeListsAndTablesAndKeepMarkupAsText() {
         open("en-GB", 1280);
         String markup = "<img src=x onerror=\"document.title='run'\"> [here](javascript:alert(1)) **bold**";

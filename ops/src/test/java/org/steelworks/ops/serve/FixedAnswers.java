@@ -37,7 +37,7 @@ final class FixedAnswers implements AutoCloseable {
 
     /** What is sent for one request: an error, or pieces of text with an error between them at will. */
     sealed interface Answer {
-        record Pieces(List<String> texts) implements Answer {}
+        record Pieces(String reasoning, List<String> texts) implements Answer {}
 
         record Refusal(int status, String code, String message) implements Answer {}
 
@@ -72,7 +72,7 @@ final class FixedAnswers implements AutoCloseable {
     }
 
     void answer(String... texts) {
-        answers.add(new Answer.Pieces(List.of(texts)));
+        answers.add(new Answer.Pieces("", List.of(texts)));
     }
 
     void answer(Answer answer) {
@@ -152,6 +152,13 @@ final class FixedAnswers implements AutoCloseable {
         List<String> texts =
                 answer instanceof Answer.Pieces all ? all.texts() : List.of(((Answer.Breaks) answer).text());
         try {
+            if (answer instanceof Answer.Pieces all && !all.reasoning().isEmpty()) {
+                event(
+                        out,
+                        choice(
+                                "\"delta\":{\"reasoning_content\":" + json.writeValueAsString(all.reasoning()) + "}",
+                                "null"));
+            }
             for (String text : texts) {
                 pieces.acquire();
                 String quoted = json.writeValueAsString(text);

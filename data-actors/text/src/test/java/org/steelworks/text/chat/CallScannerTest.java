@@ -51,6 +51,44 @@ class CallScannerTest {
     }
 
     @Test
+    void shouldAcceptMissingAndQuotedArguments() {
+        for (String rest : List.of("", ", \"arguments\": null", ", \"arguments\": \"{}\"")) {
+            assertThat(scan(CallFormat.PLAIN, 9, "<tool_call>{\"name\": \"tide\"" + rest + "}</tool_call>"))
+                    .isEqualTo("[tide {}]");
+        }
+        assertThat(scan(BARE, 9, "{\"name\": \"tide\", \"at\": 1}")).isEqualTo("{\"name\": \"tide\", \"at\": 1}");
+    }
+
+    @Test
+    void shouldNotCallBetweenReasoningTagsLaterInTheAnswer() {
+        String draft = "Well. <think>" + CALL + "</think>";
+
+        assertThat(scan(CallFormat.PLAIN, 9, draft + CALL)).isEqualTo(draft + FOUND);
+        assertThat(scan(CallFormat.PLAIN, 9, "About <think>:" + CALL)).isEqualTo("About <think>:" + FOUND);
+        assertThat(scan(CallFormat.PLAIN, 9, CALL.replace("1.50", "\"<think>\"")))
+                .isEqualTo("[tide {\"at\": \"<think>\"}]");
+    }
+
+    @Test
+    void shouldReadAListWithAnyWhiteSpace() {
+        CallFormat list = new CallFormat("[CALLS][{\"name\": ", ", \"arguments\": ", "}]", "}, {\"name\": ");
+        String call = "{\"arguments\": {\"at\": 1.50}, \"name\": \"tide\"}";
+
+        assertThat(scan(list, 9, "See [1]. [CALLS] [\n" + call + "," + call + "\n]\nDone."))
+                .isEqualTo("See [1]." + FOUND + FOUND + "\n\nDone.");
+        assertThat(scan(list, 9, "[CALLS][" + call + ", {\"na")).isEqualTo(FOUND + ", {\"na");
+    }
+
+    @Test
+    void shouldReadCallsAfterThePythonTagAndHideIt() {
+        String call = "{\"type\": \"function\", \"name\": \"tide\", \"parameters\": {\"at\": 1.50}}";
+
+        assertThat(scan(BARE.afterPythonTag(), 9, "Wait.<|python_tag|>" + call + "; " + call))
+                .isEqualTo("Wait." + FOUND + FOUND);
+        assertThat(scan(BARE.afterPythonTag(), 9, "<|python_tag|>print(1)")).isEqualTo("print(1)");
+    }
+
+    @Test
     void shouldNotEndACallInsideAString() {
         assertThat(scan(CallFormat.PLAIN, 9, CALL.replace("1.50", "\"\\\"}}</tool_call>\\\\\"")))
                 .isEqualTo("[tide {\"at\": \"\\\"}}</tool_call>\\\\\"}]");

@@ -36,6 +36,7 @@ export const write = async (talk, model, told) => {
   answer.end = 'stopped';
   delete answer.trouble;
   delete answer.full;
+  delete answer.reasoning;
   let keptAt = 0;
   const heard = () => {
     if (Date.now() - keptAt > KEEP_EVERY_MS) {
@@ -51,7 +52,7 @@ export const write = async (talk, model, told) => {
     if (answer.plain) {
       await askText({ ...asked, start: turns.at(-1).text });
     } else {
-      const messages = turns.filter(({ text }) => text).map(({ role, text }) => ({ role, content: text }));
+      const messages = turns.filter(({ text }) => text).map(({ role, text, reasoning }) => ({ role, content: text, reasoning_content: reasoning }));
       await askChat({ ...asked, system: talk.system, messages });
     }
   } catch (failure) {

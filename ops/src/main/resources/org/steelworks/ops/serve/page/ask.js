@@ -29,10 +29,10 @@ const write = async (path, request, model, answer, signal, told) => {
   for await (const piece of stream(path, request, signal)) {
     const choice = piece.choices[0];
     const text = choice?.delta?.content ?? choice?.text;
-    if (text) {
-      firstAt ||= performance.now();
-      answer.text += text;
-    }
+    const reasoning = choice?.delta?.reasoning_content;
+    if (text || reasoning) firstAt ||= performance.now();
+    if (text) answer.text += text;
+    if (reasoning) answer.reasoning = (answer.reasoning ?? '') + reasoning;
     if (choice?.finish_reason) {
       answer.end = choice.finish_reason;
       answer.seconds = firstAt ? (performance.now() - firstAt) / 1000 : 0;

@@ -72,6 +72,7 @@ export const drawThread = (place, talk, view) => {
   const newest = shown.map((i) => talk.turns[i]).findLast((turn) => turn.role === 'assistant');
   const leftOut = newest?.leftOut ? behindQuestions(shown.map((i) => talk.turns[i]), newest.leftOut) : 0;
   let grow = () => {};
+  let growReasoning = () => {};
   const drawn = shown.flatMap((i, at) => {
     const turn = talk.turns[i];
     const isQuestion = turn.role === 'user';
@@ -84,13 +85,22 @@ export const drawThread = (place, talk, view) => {
       grow = growing(body);
     }
     grow(turn.text);
+    const reasoning = make('details', { class: 'reasoning', open: !turn.text }, make('summary', {}, t('reasoning')), make('div', { class: 'as-is' }));
+    growReasoning = () => {
+      reasoning.hidden = !turn.reasoning;
+      reasoning.lastChild.textContent = turn.reasoning ?? '';
+    };
+    growReasoning();
     const inside = i === view.editing?.turn ? [drawEditor(view.editing.text)] : [body, isQuestion ? drawQuestion(talk, i, view.busy) : drawAnswer(talk, i, { ...view, last })];
     const article = make('article', { class: `turn ${turn.role}${at < leftOut ? ' left-out' : ''}`, 'data-turn': i },
-      make('h2', { class: 'quiet' }, t(isQuestion ? 'you' : 'answer')), ...inside);
+      make('h2', { class: 'quiet' }, t(isQuestion ? 'you' : 'answer')), ...(isQuestion ? [] : [reasoning]), ...inside);
     return leftOut && at === leftOut ? [drawBorder(newest, view.models), article] : [article];
   });
   place.replaceChildren(...drawn);
-  return () => grow(talk.turns[last].text);
+  return () => {
+    growReasoning();
+    grow(talk.turns[last].text);
+  };
 };
 
 const drawBorder = (newest, models) => {

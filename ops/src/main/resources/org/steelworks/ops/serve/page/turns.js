@@ -65,7 +65,7 @@ export const exported = (talk) => {
   if (pairs.every(([, answer]) => answer.plain)) {
     return pairs.map(([start, rest]) => JSON.stringify({ text: start.text + rest.text }));
   }
-  const messages = pairs.flat().map(({ role, text }) => ({ role, content: text }));
+  const messages = pairs.flat().map(({ role, text, reasoning }) => ({ role, content: text, reasoning_content: reasoning }));
   if (talk.system) messages.unshift({ role: 'system', content: talk.system });
   return [JSON.stringify({ messages })];
 };

@@ -1,0 +1,43 @@
+package org.steelworks.text.chat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.steelworks.text.chat.ReasoningScanner.Parts;
+
+class ReasoningScannerTest {
+    private static final List<String> WORDS = List.of("<think>", "</think>", "<", "</th", "<th", "\n", " ", "tide");
+
+    private static String joined(List<Parts> parts, Function<Parts, String> field) {
+        return parts.stream().map(field).collect(Collectors.joining());
+    }
+
+    @Test
+    void shouldSplitPiecesLikeTheWholeText() {
+        Random random = new Random(5);
+        for (int i = 0; i < 5000; i++) {
+            String text = random.ints(random.nextInt(9), 0, WORDS.size())
+                    .mapToObj(WORDS::get)
+                    .collect(Collectors.joining());
+            boolean startsInside = random.nextBoolean();
+            ReasoningScanner scanner = new ReasoningScanner(startsInside);
+            List<Parts> parts = new ArrayList<>();
+            int size = 1 + random.nextInt(12);
+            for (int at = 0; at < text.length(); at += size) {
+                parts.add(scanner.accept(text.substring(at, Math.min(text.length(), at + size))));
+            }
+            parts.add(scanner.end());
+
+            assertThat(joined(parts, part -> part.block() + part.gap() + part.answer()))
+                    .isEqualTo(text);
+            assertThat(new Reasoning(joined(parts, Parts::reasoning), joined(parts, Parts::answer)))
+                    .as(text)
+                    .isEqualTo(Reasoning.split(text, startsInside));
+        }
+    }
+}
