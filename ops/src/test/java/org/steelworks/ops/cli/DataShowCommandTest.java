@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.jobs.files.RunRecipes;
@@ -84,6 +86,29 @@ class DataShowCommandTest {
                         .out())
                 .contains("a (warm)<|im_end|>", "hint as prompt")
                 .doesNotContain("not used");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"sft", "grpo"})
+    void shouldShowEscapeCodesAsText(String kind) throws IOException {
+        recipe(kind, "{\"question\": \"a\\u001b[2J\\u009b1m\\rb\\tc\", \"answer\": \"1\"}");
+
+        assertThat(CliRun.of("data", "show", folder.resolve("recipe.yaml")).out())
+                .contains("user\na\\u001b[2J\\u009b1m\\u000db\tc")
+                .doesNotContainPattern("[\\x1b\\x9b\\r]");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"question", "text"})
+    void shouldNameTheColumnsOfATableWithoutAnswers(String column) throws IOException {
+        recipe("sft");
+        Path table = Files.writeString(folder.resolve("rows.csv"), column + ",notes\nWhy?,none\nHow?,some\n");
+
+        CliRun refused =
+                CliRun.of("data", "show", folder.resolve("recipe.yaml"), "--set", "data.train=[{path: " + table + "}]");
+
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err()).contains("has no answer", "(notes, " + column + ")", "data.fields.answer");
     }
 
     @Test

@@ -56,7 +56,7 @@ public record ExampleCounts(
     /** The counts as lines of text. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        formats.forEach((format, count) -> lines.add(format + ": " + number(count)));
+        formats.forEach((format, count) -> lines.add(InputReport.visible(format) + ": " + number(count)));
         lines.add(number(used) + " of " + number(rows) + (rows == 1 ? " row" : " rows") + " used; tokens: median "
                 + number(lengths.median()) + ", 95 % up to " + number(lengths.most()) + ", longest "
                 + number(lengths.longest()));

@@ -75,8 +75,7 @@ public final class ExampleView {
         if (!unknown.isEmpty()) {
             return unknown;
         }
-        return counts.used() == 0
-                ? "no example is left"
-                : new RefusalRule(request.examples().maxBad(), counts, firstBad).problem();
+        String problem = new RefusalRule(request.examples().maxBad(), counts, firstBad).problem();
+        return problem.isEmpty() && counts.used() == 0 ? "no example is left" : problem;
     }
 }

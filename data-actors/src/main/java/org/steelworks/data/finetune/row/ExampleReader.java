@@ -74,6 +74,9 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
             return answers(
                     dialogue, completed(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
         }
+        if (!isAsked && kind != RunKind.GRPO && (form == null || form == Talk.Form.FIELDS)) {
+            throw missingColumn(row);
+        }
         if (!isAsked) {
             throw new WrongTurn(
                     WrongTurn.Cause.NO_CONVERSATION,
@@ -88,6 +91,23 @@ public record ExampleReader(RunKind kind, Talk.Form form, FieldMap fields) {
                         answered(row, dialogue),
                         ExampleFormat.of(dialogue.form()),
                         isUndesirable(row, dialogue));
+    }
+
+    /** For a row without a prompt or messages. */
+    private static WrongTurn missingColumn(RowFields row) {
+        String names = RowFields.names(row.object());
+        return row.get(FieldRole.ANSWER, Turns.ANSWERS) == null
+                ? new WrongTurn(
+                        WrongTurn.Cause.NO_ANSWER,
+                        "the record",
+                        "has no answer and no prompt among its fields" + names,
+                        "question with answer, instruction with output, or messages; data.fields.prompt and"
+                                + " data.fields.answer name other fields")
+                : new WrongTurn(
+                        WrongTurn.Cause.NO_QUESTION,
+                        "the record",
+                        "has no prompt among its fields" + names,
+                        "a text in instruction, prompt or question; data.fields.prompt names another field");
     }
 
     /** The conversation with the answer from its own field, unless it is a list that ends with an answer. */

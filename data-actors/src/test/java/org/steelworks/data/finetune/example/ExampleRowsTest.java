@@ -49,7 +49,8 @@ class ExampleRowsTest {
                 "{'conversations': [{'from': 'human', 'value': 'a'}, {'from': 'gpt', 'value': 'b'}, {'from': 'gpt', 'value': 'c'}]} | conversations[2].value is an answer that follows an answer; expected a question between them, or one answer",
                 "{'messages': [{'role': 'user', 'content': 'a'}]} | the conversation has no answer; expected an assistant message after a user message",
                 "{'messages': [{'role': 'user', 'content': [{'type': 'image_url'}]}]} | messages[0].content[0] is of type \"image_url\"; expected a part of type \"text\"",
-                "{'name': 'a'} | the record has no conversation among its fields (name); expected messages, conversations, or instruction with output; data.fields maps other names",
+                "{'name': 'a'} | the record has no answer and no prompt among its fields (name); expected question with answer, instruction with output, or messages; data.fields.prompt and data.fields.answer name other fields",
+                "{'name': 'a', 'answer': 'b'} | the record has no prompt among its fields (answer, name); expected a text in instruction, prompt or question; data.fields.prompt names another field",
                 "[1, 2] | the record is an array, expected a JSON object",
                 "{'instruction': 'One? | the record is not one JSON object at column 22: Unexpected end-of-input"
             })

@@ -1,13 +1,23 @@
 package org.steelworks.ops.cli.console;
 
 import java.io.PrintWriter;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.jobs.history.Sample;
 
 /** Prints the samples of a run. Their text cannot control the terminal, and is indented so that it cannot pass for a heading. */
 public final class SampleText {
 
+    /** Control characters other than tab and line feed, and the characters that reverse the direction of text. */
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\u202a-\\u202e\\u2066-\\u2069&&[^\\t\\n]]");
+
     private SampleText() {}
+
+    /** Text of any number of lines, with its control characters as escapes. JSON keeps its meaning. */
+    public static String escaped(String text) {
+        return CONTROL.matcher(text).replaceAll(found -> Matcher.quoteReplacement(InputReport.visible(found.group())));
+    }
 
     /** @param figures follow the sample's number; may be empty */
     public static void print(PrintWriter out, Sample sample, String figures, String text) {

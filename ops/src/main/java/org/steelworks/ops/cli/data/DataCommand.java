@@ -152,7 +152,7 @@ public final class DataCommand implements Runnable {
             for (long number : samples.numbers(step)) {
                 Sample sample = samples.sample(number);
                 if (json) {
-                    out.println(sample.json());
+                    out.println(SampleText.escaped(sample.json().toString()));
                 } else {
                     SampleText.print(out, sample, "", sample.text());
                 }

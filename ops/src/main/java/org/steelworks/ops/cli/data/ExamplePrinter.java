@@ -8,6 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.data.finetune.example.ExampleView;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Prints examples of a fine-tuning run: as text, in which what is learnt is marked, or as ids and labels. */
@@ -22,13 +24,14 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
             long learnt = Arrays.stream(row).filter(MarkedToken::isLearnt).count();
-            out.println("── " + example.file() + ", line " + example.line() + (isPair ? ", " + PAIR.get(i) : "")
+            out.println("── " + InputReport.visible(example.file().toString()) + ", line " + example.line()
+                    + (isPair ? ", " + PAIR.get(i) : "")
                     + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + learnt
                     + " in the loss");
-            out.println(marked(row));
+            out.println(SampleText.escaped(marked(row)));
         }
         if (example.fields() != null) {
-            out.println("── reward input: " + example.fields());
+            out.println("── reward input: " + SampleText.escaped(example.fields()));
         }
     }
 
@@ -57,7 +60,7 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         }
         line.put("held_out", !example.isTrain());
         line.put("file", example.file().toString()).put("line", example.line());
-        out.println(line);
+        out.println(SampleText.escaped(line.toString()));
     }
 
     private static void add(ObjectNode line, String prefix, int[] row) {

@@ -22,6 +22,7 @@ import org.steelworks.data.shard.ShardInspect;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.ops.cli.recipe.EndTokenRule;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
@@ -223,7 +224,7 @@ public final class PackCommand implements Callable<Integer> {
         for (ShardInspect.Block block : report.shown()) {
             stdout.println();
             stdout.println("block " + block.number() + " ids " + java.util.Arrays.toString(block.ids()));
-            stdout.println("block " + block.number() + " text " + block.text());
+            stdout.println("block " + block.number() + " text " + SampleText.escaped(block.text()));
         }
     }
 }

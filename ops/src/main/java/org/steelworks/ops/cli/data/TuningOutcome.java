@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.function.ToIntFunction;
 import org.steelworks.data.finetune.convert.TuningConversion;
 import org.steelworks.data.finetune.convert.TuningReport;
+import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.ShownName;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
@@ -82,7 +83,7 @@ final class TuningOutcome {
                         Locale.ROOT,
                         "  %,d quarantined: %s; the first in %s, line %d",
                         cause.count(),
-                        cause.reason(),
+                        InputReport.visible(cause.reason()),
                         ShownName.of(cause.source()),
                         cause.line())));
         report.files()
