@@ -2,7 +2,7 @@
 kind: sft
 model: {init: steel-llm}
 data:
-  train:
+  train:  # no weights: an epoch has each row once
     - {path: infinity_chinese.jsonl}
     - {path: wanjuan_exam.jsonl}
     - {path: ruozhiba.jsonl}

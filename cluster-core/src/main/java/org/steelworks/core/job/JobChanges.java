@@ -1,14 +1,18 @@
 package org.steelworks.core.job;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.recipe.WeightDefault;
 
 /** Finds out what a change means that somebody asks for: reads its recipe, where it has one, and asks the rules. */
 record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
@@ -48,6 +52,10 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
             Recipe recipe = recipe(submit, before);
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
+            }
+            // a run that is repeated in an emptied folder is a new run
+            if (before != null && Files.exists(Path.of(before.dir(), Runs.RECIPE))) {
+                recipe = withWeightsOf(before, recipe);
             }
             outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
         }
@@ -89,16 +97,22 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
 
     /** A recipe without {@code data.template} takes that of the job whose run it continues. */
     private Recipe resuming(Recipe recipe, Job job) {
-        return TemplateDefault.applies(recipe)
-                ? TemplateDefault.ofRun(
-                        recipe, recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir())))
-                : recipe;
+        return TemplateDefault.applies(recipe) ? TemplateDefault.ofRun(recipe, fixedKeys(job)) : recipe;
+    }
+
+    private Recipe withWeightsOf(Job job, Recipe recipe) {
+        return WeightDefault.applies(recipe) ? WeightDefault.ofRun(recipe, fixedKeys(job)) : recipe;
+    }
+
+    private FixedRecipeKeys fixedKeys(Job job) {
+        return recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir()));
     }
 
     private boolean repeats(Job job, JobScheduler.Submit submit) {
         try {
-            return SubmitRule.repeats(
-                    job, submit, resuming(recipe(submit, job), job).resolvedYaml(), settings);
+            Recipe recipe = resuming(recipe(submit, job), job);
+            return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
+                    .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
         } catch (RecipeException notThatOfAJob) {
             return false;
         }
@@ -111,7 +125,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         }
         Job job = table.find(earlier.job());
         Path folder = Path.of(revise.folder());
-        Recipe recipe = recipes.read(revise.recipe(), revise.recipeName(), folder, Overrides.none());
+        Recipe recipe =
+                withWeightsOf(job, recipes.read(revise.recipe(), revise.recipeName(), folder, Overrides.none()));
         List<String> differences = recipes.fixedKeys(recipe.resolvedYaml(), revise.recipeName(), folder)
                 .differences(recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), folder));
         return ReviseRule.decide(table, job, revise, recipe, differences, now);

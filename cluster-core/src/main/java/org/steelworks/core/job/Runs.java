@@ -28,7 +28,7 @@ final class Runs {
     /** Something a run told. */
     record Updated(JobId job, long run, RunUpdate update) implements JobScheduler.Internal {}
 
-    private static final String RECIPE = "recipe.resolved.yaml";
+    static final String RECIPE = "recipe.resolved.yaml";
 
     private final ActorContext<JobScheduler.Command> context;
     private final RecipeReader recipes;

@@ -26,7 +26,8 @@ final class ExampleKeys {
                 new ValueType.Examples(false),
                 mustBeGiven(),
                 TUNING,
-                "Training files and folders, their mixture weights, and which tokens count in the loss " + "(learn).");
+                "Training files and folders, their mixture weights, and which tokens count in the loss "
+                        + "(learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
         key(
                 "data.validation",
                 new ValueType.Examples(true),

@@ -627,11 +627,12 @@ sealed interface ValueType {
             if (sources.isEmpty() && !forValidation) {
                 throw new WrongValue(value.place(), "is an empty list");
             }
-            return sources;
+            boolean concatenated = sources.size() > 1 && sources.stream().noneMatch(Source::hasWeight);
+            return concatenated ? sources : Source.weighted(sources);
         }
 
         private static Source source(YamlValue element, Path folder) throws WrongValue {
-            double weight = Shards.DEFAULT_WEIGHT;
+            double weight = Source.NO_WEIGHT;
             Learn learn = Learn.ANSWERS;
             String path = "";
             for (var field : withPath(element).entrySet()) {
@@ -665,14 +666,16 @@ sealed interface ValueType {
             return ((List<?>) value)
                     .stream()
                             .map(Source.class::cast)
-                            .map(source -> "{path: " + quoted(source.path()) + ", weight: " + source.weight()
-                                    + ", learn: " + source.learn().key() + "}")
+                            .map(source -> "{path: " + quoted(source.path())
+                                    + (source.hasWeight() ? ", weight: " + source.weight() : "") + ", learn: "
+                                    + source.learn().key() + "}")
                             .collect(Collectors.joining(", ", "[", "]"));
         }
 
         @Override
         public ObjectNode schema() {
             ObjectNode entry = weightedPath();
+            entry.withObject("/properties/weight").remove("default");
             entry.withObject("/properties").set("learn", LEARN.schema().put("default", Learn.ANSWERS.key()));
             ObjectNode list = typed("array").set("items", entry);
             if (!forValidation) {

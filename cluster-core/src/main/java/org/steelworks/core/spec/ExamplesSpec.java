@@ -80,9 +80,28 @@ public record ExamplesSpec(
     /**
      * A file or folder of examples.
      *
-     * @param weight its share of the mixture
+     * @param weight its share of the mixture, or {@link #NO_WEIGHT}
      */
-    public record Source(String path, double weight, Learn learn) {}
+    public record Source(String path, double weight, Learn learn) {
+        /** The weight of each of several files of which none has a weight in the recipe. */
+        public static final double NO_WEIGHT = 0;
+
+        public boolean hasWeight() {
+            return weight != NO_WEIGHT;
+        }
+
+        /** Whether the files count as one, so that an epoch has each of their rows once. */
+        public static boolean concatenated(List<Source> sources) {
+            return !sources.stream().allMatch(Source::hasWeight);
+        }
+
+        /** The same files, with the weight 1 for those that have none. */
+        public static List<Source> weighted(List<Source> sources) {
+            return sources.stream()
+                    .map(source -> source.hasWeight() ? source : new Source(source.path, 1, source.learn))
+                    .toList();
+        }
+    }
 
     public ExamplesSpec {
         train = List.copyOf(train);
@@ -113,6 +132,24 @@ public record ExamplesSpec(
                 Thinking.AUTO,
                 specialInText,
                 cut ? TooLong.CUT : TooLong.DROP,
+                packed,
+                maxBad,
+                epochs);
+    }
+
+    /** The same with other files. */
+    public ExamplesSpec withSources(List<Source> trained, List<Source> measured) {
+        return new ExamplesSpec(
+                trained,
+                measured,
+                validationShare,
+                format,
+                fields,
+                template,
+                system,
+                thinking,
+                specialInText,
+                tooLong,
                 packed,
                 maxBad,
                 epochs);

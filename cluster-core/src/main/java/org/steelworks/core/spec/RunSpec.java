@@ -101,6 +101,10 @@ public record RunSpec(
         return with(model, data, train, examples.withTemplate(template), objective);
     }
 
+    public RunSpec withExamples(ExamplesSpec other) {
+        return with(model, data, train, other, objective);
+    }
+
     private RunSpec with(ModelSource start, DataSpec rows, TrainSpec training, ExamplesSpec read, ObjectiveSpec goal) {
         return new RunSpec(kind, start, rows, training, read, goal, null, null, null, checkpoint, cluster, fork);
     }

@@ -122,6 +122,29 @@ class JobSchedulerActorTest {
     }
 
     @Test
+    void shouldKnowTheKeyOfAJobWhoseFilesGotEqualWeights() throws IOException {
+        Files.writeString(Files.createDirectory(folder.resolve("model")).resolve("config.json"), "{}");
+        Files.createFile(folder.resolve("model/model.safetensors"));
+        String recipe =
+                """
+                kind: sft
+                model: {init: model}
+                data: {train: [{path: a.jsonl@}, {path: b.jsonl@}], sequence_length: 64}
+                train: {global_batch: 8, micro_batch: 4}
+                """;
+        JobId earlier = ((Accepted) submit("old", recipe.replace("@", ", weight: 1.0"), null))
+                .job()
+                .id();
+        submit("new", recipe.replace("@", ""), null);
+
+        assertThat(((Accepted) submit("old", recipe.replace("@", ""), null))
+                        .job()
+                        .id())
+                .isEqualTo(earlier);
+        assertThat(submit("new", recipe.replace("@", ", weight: 1.0"), null)).isInstanceOf(JobAnswer.Refused.class);
+    }
+
+    @Test
     void shouldQueueWithAReasonThenRunAndSucceed() {
         JobView job = submitted();
         assertThat(job.id()).isEqualTo(FIRST);

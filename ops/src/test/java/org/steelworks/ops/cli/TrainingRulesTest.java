@@ -12,6 +12,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.cli.recipe.PassesRule;
 import org.steelworks.ops.cli.train.IdleStepsRule;
 import org.steelworks.ops.cli.train.RepeatedSteps;
+import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.ops.jobs.files.RunRecipes;
 
 /** What is said before a run takes steps that are not what somebody means. */
@@ -66,15 +67,16 @@ class TrainingRulesTest {
 
     @Test
     void shouldNameTheSetOfAMixtureThatIsRepeatedMost() {
-        List<PassesRule.Set> sets =
-                List.of(new PassesRule.Set("/large", 1, 1000), new PassesRule.Set("/small", 3, 100));
+        List<SourcePasses.Source> sets =
+                List.of(new SourcePasses.Source("/large", 1, 1000), new SourcePasses.Source("/small", 3, 100));
 
         // 100 steps of 10: 750 sequences of the 100, 250 of the 1000
-        assertThat(PassesRule.advice(100, 10, sets))
+        assertThat(PassesRule.advice(100, 10, SourcePasses.of(100, 10, sets)))
                 .hasValueSatisfying(said ->
                         assertThat(said.what()).contains("read 7.5 times").contains("/small"));
-        assertThat(PassesRule.advice(50, 10, sets)).isEmpty();
-        assertThat(PassesRule.advice(50_000, 10, List.of(new PassesRule.Set("/unknown", 1, 0))))
+        assertThat(PassesRule.advice(50, 10, SourcePasses.of(50, 10, sets))).isEmpty();
+        assertThat(PassesRule.advice(
+                        50_000, 10, SourcePasses.of(50_000, 10, List.of(new SourcePasses.Source("/unknown", 1, 0)))))
                 .isEmpty();
     }
 }

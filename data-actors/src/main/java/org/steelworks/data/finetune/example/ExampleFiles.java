@@ -56,6 +56,15 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         return RowFile.of(path, TableLayout.ofTexts(columns)).asLinesIf(ExampleReader::isMessage);
     }
 
+    /** How many rows the files have, up to a limit. */
+    long rows(ExamplesSpec spec, long limit) throws IOException {
+        long rows = 0;
+        for (Path file : paths) {
+            rows += rows < limit ? open(spec, file).forFirst(limit - rows, row -> {}) : 0;
+        }
+        return rows;
+    }
+
     private static boolean usesValidationSplits(ExamplesSpec spec) {
         return spec.validation().isEmpty() && spec.validationShare() == 0;
     }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
+import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.read.input.RowFile;
@@ -21,37 +22,55 @@ public final class ExampleRows {
     private final Tokenizer tokenizer;
     private final Path out;
     private final RowScorer reference;
+
+    /** Whether all training files go into one set. A mixture would interleave them, or draw them at random. */
+    private final boolean joined;
+
+    /** Sources of which no example is left. */
+    private final List<ExamplesSpec.Source> empty = new ArrayList<>();
+
     private final ExampleTally tally = new ExampleTally();
     private final List<Part> parts = new ArrayList<>();
 
     /** The rows of a source on one side. */
     private record Part(ExamplesSpec.Source source, boolean isTrain, RowSink sink) {}
 
-    private ExampleRows(RowsRequest request, Tokenizer tokenizer, Path out, RowScorer reference) {
+    private ExampleRows(RowsRequest request, DataSpec.Order order, Tokenizer tokenizer, Path out, RowScorer reference) {
         this.request = request;
         this.tokenizer = tokenizer;
         this.out = out;
         this.reference = reference;
+        this.joined = order != DataSpec.Order.PERMUTED
+                && ExamplesSpec.Source.concatenated(request.examples().train());
     }
 
     /**
      * Writes a folder of rows for each path of examples, and the rows that are none into a file beside them.
      *
+     * @param order in which the run reads the rows
      * @param out folder of them, which is there
      * @param reference what pairs are compared with; null for other samples
      * @throws IOException that says which file and row is at fault and what to do
      */
-    public static RowsReport write(RowsRequest request, Path out, RowScorer reference) throws IOException {
-        return write(request, out, reference, Runtime.getRuntime().availableProcessors());
+    public static RowsReport write(RowsRequest request, DataSpec.Order order, Path out, RowScorer reference)
+            throws IOException {
+        return write(request, order, out, reference, Runtime.getRuntime().availableProcessors());
     }
 
     /** How many rows the files have, examples or not; stops counting at a limit. */
     public static long count(ExamplesSpec spec, long limit) throws IOException {
         long rows = 0;
         for (ExampleFiles files : ExampleFiles.train(spec)) {
-            for (Path file : files.paths()) {
-                rows += rows < limit ? ExampleFiles.open(spec, file).forFirst(limit - rows, row -> {}) : 0;
-            }
+            rows += files.rows(spec, limit - rows);
+        }
+        return rows;
+    }
+
+    /** How many rows each path of {@code data.train} has, examples or not. */
+    public static List<Long> countEach(ExamplesSpec spec) throws IOException {
+        List<Long> rows = new ArrayList<>();
+        for (ExampleFiles files : ExampleFiles.train(spec)) {
+            rows.add(files.rows(spec, Long.MAX_VALUE));
         }
         return rows;
     }
@@ -63,9 +82,10 @@ public final class ExampleRows {
         }
     }
 
-    static RowsReport write(RowsRequest request, Path out, RowScorer reference, int threads) throws IOException {
+    static RowsReport write(RowsRequest request, DataSpec.Order order, Path out, RowScorer reference, int threads)
+            throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
-            ExampleRows rows = new ExampleRows(request, tokenizer, out, reference);
+            ExampleRows rows = new ExampleRows(request, order, tokenizer, out, reference);
             try {
                 return rows.write(threads);
             } finally {
@@ -84,7 +104,7 @@ public final class ExampleRows {
         try (SetAsideFile aside = new SetAsideFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
-                RowSink train = sink(source, true, i);
+                RowSink train = joined && i > 0 ? parts.get(0).sink() : sink(source, true, i);
                 RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
                 read(stream, trainFiles.get(i), aside, train, heldOut);
             }
@@ -100,8 +120,8 @@ public final class ExampleRows {
             }
             String problem = new RefusalRule(spec.maxBad(), counts, aside.first()).problem();
             if (!problem.isEmpty()) {
-                throw new IOException(
-                        problem + ". All are in " + aside.file() + "; repair them, or raise data.max_bad");
+                throw new IOException(problem + ". All are in " + aside.file() + "; repair them"
+                        + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
             }
             checkSides(counts, aside.first());
             return new RowsReport(sampleLength(), publish(true), publish(false), counts);
@@ -128,6 +148,7 @@ public final class ExampleRows {
     private void read(ExampleStream stream, ExampleFiles files, SetAsideFile aside, RowSink train, RowSink heldOut)
             throws IOException {
         double share = request.examples().validationShare();
+        long before = train.examples();
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
                 (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train)
@@ -139,6 +160,9 @@ public final class ExampleRows {
                 aside.add(file, row);
             }
         });
+        if (train.examples() == before) {
+            empty.add(files.source());
+        }
     }
 
     /** The file's path from the folder that holds the recipe's path, so that the rows do not depend on where the files are. */
@@ -150,12 +174,9 @@ public final class ExampleRows {
 
     /** Each path of the recipe has something to give. */
     private void checkSides(ExampleCounts counts, String first) throws IOException {
-        for (Part part : parts) {
-            boolean isShare = !part.isTrain() && request.examples().validationShare() > 0;
-            if (part.sink().examples() == 0 && !isShare) {
-                throw new IOException(part.source().path() + ": no example is left of it. "
-                        + String.join("; ", counts.lines()) + (first.isEmpty() ? "" : ". The first bad row: " + first));
-            }
+        if (!empty.isEmpty()) {
+            throw new IOException(empty.get(0).path() + ": no example is left of it. "
+                    + String.join("; ", counts.lines()) + (first.isEmpty() ? "" : ". The first bad row: " + first));
         }
         boolean isAnyHeldOut =
                 parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
@@ -179,7 +200,8 @@ public final class ExampleRows {
         List<RowsReport.RowSet> sets = new ArrayList<>();
         for (Part part : parts) {
             if (part.isTrain() == isTrain && part.sink().examples() > 0) {
-                sets.add(part.sink().publish(tokenizer, sampleLength()));
+                RowsReport.RowSet set = part.sink().publish(tokenizer, sampleLength());
+                sets.add(part.source().hasWeight() ? set : set.weightedBySize());
             }
         }
         return sets;

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -176,8 +177,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             String rejected =
                     example instanceof Example.Pair pair ? pair.rejected().text() : "";
             // unlike QuestionHash, this tells apart rows that differ in letter case
-            byte[] content =
-                    String.join("\0", prompt, question.answer(), rejected).getBytes(StandardCharsets.UTF_8);
+            byte[] content = (String.join("\0", prompt, question.answer(), rejected) + context(example))
+                    .getBytes(StandardCharsets.UTF_8);
             long whole = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
             if (rows.containsKey(whole)) {
                 duplicates++;
@@ -205,6 +206,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             while (bytes.hasRemaining()) {
                 spool.write(bytes);
             }
+        }
+
+        /** What else the model reads or learns: rows that differ in it are no duplicates. */
+        private static String context(Example example) {
+            return Objects.toString(example.talk().tools(), "")
+                    + example.talk().messages().stream()
+                            .map(ChatMessage::reasoning)
+                            .collect(Collectors.joining());
         }
 
         void check(HoldOutRule.Sides sides) {

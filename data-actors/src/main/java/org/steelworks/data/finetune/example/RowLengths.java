@@ -7,6 +7,7 @@ import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -20,6 +21,7 @@ public final class RowLengths {
     /** Weight in the mixture by length in tokens. */
     private final NavigableMap<Integer, Double> weights = new TreeMap<>();
 
+    private final List<Long> sourceRows = new ArrayList<>();
     private long rows;
     private boolean complete = true;
     private long pairs;
@@ -66,8 +68,10 @@ public final class RowLengths {
             throws IOException {
         List<Integer> train = new ArrayList<>();
         List<Integer> heldOut = new ArrayList<>();
+        ExampleTally tally = new ExampleTally();
+        double scale = 1;
         try {
-            stream.forEach(files, new ExampleTally(), (file, outcome) -> {
+            stream.forEach(files, tally, (file, outcome) -> {
                 if (outcome instanceof Outcome.Used example) {
                     if (train.size() + heldOut.size() == maxExamples) {
                         throw new SampleFull();
@@ -85,11 +89,16 @@ public final class RowLengths {
                 }
             });
         } catch (SampleFull full) {
+            // the tally includes the row that ended the reading
+            scale = (double) files.rows(request.examples(), Long.MAX_VALUE)
+                    / (tally.counts().rows() - 1);
             sides.train.complete &= heldOutShare == 1;
             sides.validation.complete &= heldOutShare == 0;
         }
-        sides.train.add(rows(request, train), files.source().weight());
-        sides.validation.add(rows(request, heldOut), files.source().weight());
+        if (heldOutShare < 1) {
+            sides.train.add(rows(request, train), files.source(), scale);
+        }
+        sides.validation.add(rows(request, heldOut), files.source(), scale);
     }
 
     private static List<Integer> rows(RowsRequest request, List<Integer> examples) {
@@ -108,7 +117,10 @@ public final class RowLengths {
         return rows;
     }
 
-    private void add(List<Integer> lengths, double weight) {
+    /** @param scale rows of the source for each row that was read */
+    private void add(List<Integer> lengths, ExamplesSpec.Source source, double scale) {
+        double weight = source.hasWeight() ? source.weight() : lengths.size() * scale;
+        sourceRows.add(Math.round(lengths.size() * scale));
         rows += lengths.size();
         lengths.forEach(length -> weights.merge(length, weight / lengths.size(), Double::sum));
     }
@@ -133,6 +145,11 @@ public final class RowLengths {
     /** Mean tokens of a preference pair's two answers together; 0 without pairs. */
     public double meanAnswers() {
         return (double) answerTokens / Math.max(1, pairs);
+    }
+
+    /** The rows of each source; extrapolated where only a part of it was read. */
+    public List<Long> sourceRows() {
+        return List.copyOf(sourceRows);
     }
 
     /** Whether no row was found. */

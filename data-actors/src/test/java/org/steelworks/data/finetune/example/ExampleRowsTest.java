@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec.TooLong;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.shard.format.ShardHeader;
@@ -155,7 +156,7 @@ class ExampleRowsTest {
                         .toArray(String[]::new));
         List<Integer> counts = new ArrayList<>();
         Path out = Files.createDirectory(folder.resolve("out"));
-        ExampleRows.write(requests.of(file), out, (rows, count) -> {
+        ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, (rows, count) -> {
             counts.add(count);
             return new double[count];
         });
@@ -302,7 +303,7 @@ class ExampleRowsTest {
         List<byte[]> shards = new ArrayList<>();
         for (int threads : new int[] {1, 3}) {
             Path out = Files.createDirectory(folder.resolve("out" + threads));
-            ExampleRows.write(requests.of(file), out, null, threads);
+            ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, null, threads);
             shards.add(Files.readAllBytes(out.resolve("train-1/rows_0000000000.bin")));
         }
         assertThat(shards.get(0)).isEqualTo(shards.get(1));
@@ -318,7 +319,7 @@ class ExampleRowsTest {
 
     private RowsReport write(Path file) throws IOException {
         Path out = Files.createDirectory(folder.resolve("out"));
-        return ExampleRows.write(requests.of(file), out, (rows, count) -> new double[] {0, 1});
+        return ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, (rows, count) -> new double[] {0, 1});
     }
 
     private List<int[]> rows(String set, int length) throws IOException {

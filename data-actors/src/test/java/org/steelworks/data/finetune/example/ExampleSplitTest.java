@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +69,21 @@ class ExampleSplitTest {
         assertThat(split.report()).contains("30 left out: duplicate of another row");
         assertThat(numbers(ExampleSplit.HELD_OUT)).hasSize(10).doesNotContainAnyElementsOf(numbers(ExampleSplit.TRAIN));
         assertThat(numbers(ExampleSplit.TRAIN)).hasSize(50);
+    }
+
+    @Test
+    void shouldKeepEachRowOfSeveralFilesOnce() throws IOException {
+        Path many =
+                layout("many.csv", "question,answer", "Is # even?,%").paths().get(0);
+        String row = "{\"instruction\": \"Is 77 even?\", \"output\": \"no\", \"tools\": [{\"name\": \"%s\"}]}";
+        Path few = Requests.file(folder, "few.jsonl", row.replace("%s", "f1"), row.replace("%s", "f2"));
+
+        ExampleSplit.write(DataLayout.of(List.of(many, few), Map.of(), false), RunKind.SFT, folder);
+
+        assertThat(Stream.concat(numbers(ExampleSplit.TRAIN).stream(), numbers(ExampleSplit.HELD_OUT).stream()))
+                .hasSize(32)
+                .doesNotHaveDuplicates()
+                .contains("771", "772");
     }
 
     private List<String> numbers(String file) throws IOException {

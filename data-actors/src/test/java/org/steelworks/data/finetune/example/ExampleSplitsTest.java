@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.spec.DataSpec;
 
 /** The data set comes from tools/make_table_cases.py. It has two rows in each of its three splits. */
 class ExampleSplitsTest {
@@ -28,7 +29,7 @@ class ExampleSplitsTest {
 
     @Test
     void shouldTrainOnTheTrainSplitAndValidateOnTheValidationSplit() throws IOException {
-        RowsReport report = ExampleRows.write(requests.of(SAVED), folder, null);
+        RowsReport report = ExampleRows.write(requests.of(SAVED), DataSpec.Order.PERMUTED, folder, null);
 
         assertThat(origins(SAVED)).containsExactly("trains on train", "validates on validation");
         assertThat(report.train()).extracting(RowsReport.RowSet::examples).containsExactly(2L);

@@ -62,6 +62,7 @@ class RowLengthsTest {
         RowLengths.Sides sides = RowLengths.sample(requests.of(file), 2);
 
         assertThat(sides.train().count()).isEmpty();
+        assertThat(sides.train().sourceRows()).containsExactly(3L);
         assertThat(sides.train().longestOf(100)).isEqualTo(length(file));
         assertThat(sides.validation().count()).hasValue(0);
     }

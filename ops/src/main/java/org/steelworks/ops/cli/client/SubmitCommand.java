@@ -6,16 +6,19 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.recipe.WeightDefault;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.recipe.RecipePasses;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -79,14 +82,14 @@ public final class SubmitCommand implements Callable<Integer> {
         Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
         HubRecipes.warnOfMissing(spec, read);
         ApiClient client = cluster.client();
-        Recipe sent = RecipeInputs.moved(read, uploads.upload(client, RecipeInputs.of(read)));
+        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(read));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        JsonNode job = submitted(client, body, sent, read);
+        JsonNode job = submitted(client, body, read, uploaded);
         job.path("unchecked")
                 .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
         for (JsonNode examples : job.path("examples")) {
@@ -97,6 +100,7 @@ public final class SubmitCommand implements Callable<Integer> {
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
         RecipeWarnings.print(read, id, status(client), spec.commandLine().getErr());
+        RecipePasses.ofJob(read).forEach(spec.commandLine().getErr()::println);
         return follow ? follow(client, id) : 0;
     }
 
@@ -110,11 +114,18 @@ public final class SubmitCommand implements Callable<Integer> {
     }
 
     /**
-     * Earlier versions sent the recipe without uploads, and with another default template. If the key is taken, those forms are
+     * Earlier versions sent the recipe without uploads, and with other default weights and template. If the key is taken, those forms are
      * tried too. They cannot create a job, because the key is taken.
      */
-    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe sent, Recipe read) {
-        List<Recipe> forms = List.of(sent, read, TemplateDefault.ofEarlierVersions(read));
+    private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read, Map<String, String> uploaded) {
+        Recipe sent = RecipeInputs.moved(read, uploaded);
+        Recipe weighted = WeightDefault.ofEarlierVersions(read);
+        List<Recipe> forms = List.of(
+                sent,
+                read,
+                RecipeInputs.moved(weighted, uploaded),
+                weighted,
+                TemplateDefault.ofEarlierVersions(weighted));
         CommandFailure first = null;
         for (String form : forms.stream().map(Recipe::resolvedYaml).distinct().toList()) {
             try {

@@ -1,8 +1,9 @@
 package org.steelworks.ops.cli.recipe;
 
-import java.util.List;
+import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
+import org.steelworks.ops.jobs.data.SourcePasses;
 
 /** Says when a run goes so often over its data that the model learns them by heart. */
 public final class PassesRule {
@@ -11,32 +12,13 @@ public final class PassesRule {
 
     private PassesRule() {}
 
-    /**
-     * Shards that are mixed into the run.
-     *
-     * @param path as the recipe names them
-     * @param weight of the set's sequences among all
-     * @param blocks sequences that it has, or 0 where that is not known
-     */
-    public record Set(String path, double weight, long blocks) {
-        double passes(double sequences) {
-            return blocks == 0 ? 0 : sequences / blocks;
-        }
-    }
-
     /** The advice on the set that is repeated most, if that is many times. */
-    public static Optional<Advice> advice(long steps, int batch, List<Set> sets) {
-        double weights = sets.stream().mapToDouble(Set::weight).sum();
-        Set most = null;
-        double passes = MANY;
-        for (Set set : sets) {
-            double own = set.passes((double) steps * batch * set.weight() / weights);
-            if (own > passes) {
-                most = set;
-                passes = own;
-            }
-        }
-        if (most == null) {
+    public static Optional<Advice> advice(long steps, int batch, SourcePasses all) {
+        SourcePasses.Passes most = all.sources().stream()
+                .max(Comparator.comparingDouble(SourcePasses.Passes::passes))
+                .orElseThrow();
+        double passes = most.passes();
+        if (passes <= MANY) {
             return Optional.empty();
         }
         String what = String.format(
@@ -46,7 +28,7 @@ public final class PassesRule {
                 steps,
                 batch,
                 passes,
-                most.blocks(),
+                most.samples(),
                 most.path(),
                 MANY);
         long enough = Math.max(1, (long) (steps * (MANY / passes)));

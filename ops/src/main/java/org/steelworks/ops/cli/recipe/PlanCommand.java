@@ -30,6 +30,7 @@ import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.ops.jobs.finetune.ExampleCount;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.finetune.Workload;
@@ -105,7 +106,7 @@ public final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Recipe read = recipe.read(dir);
+        Recipe read = dir == null ? recipe.read() : RecipeOptions.resuming(recipe.read(dir), dir);
         RunSpec run = read.spec();
         if (!run.kind().trains()) {
             throw new CommandFailure(
@@ -141,11 +142,15 @@ public final class PlanCommand implements Callable<Integer> {
         }
         Workload workload = Workload.of(run);
         ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout);
+        boolean encoded = dir != null && run.kind().tunes() && run.fork() == null;
+        SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(read, workload);
+        put(plan.putArray("sources"), passes);
         if (json) {
             spec.commandLine().getOut().println(plan.toPrettyString());
         } else {
-            PlanText.print(spec.commandLine().getOut(), plan);
+            PlanText.print(spec.commandLine().getOut(), plan, passes.lines());
         }
+        passes.warnings().forEach(spec.commandLine().getErr()::println);
         RecipeWarnings.printEndToken(read, spec.commandLine().getErr());
         RecipeWarnings.print(
                 read,
@@ -159,6 +164,15 @@ public final class PlanCommand implements Callable<Integer> {
             return CommandFailure.USAGE;
         }
         return misfits.isEmpty() ? 0 : CommandFailure.FAILED;
+    }
+
+    private static void put(ArrayNode sources, SourcePasses passes) {
+        for (SourcePasses.Passes source : passes.sources()) {
+            sources.addObject()
+                    .put("path", source.path())
+                    .put("samples", source.samples() == 0 ? null : Long.valueOf(source.samples()))
+                    .put("passes", source.passes() == 0 ? null : Double.valueOf(source.passes()));
+        }
     }
 
     /** @param here workers on this machine */

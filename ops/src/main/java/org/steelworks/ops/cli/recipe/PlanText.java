@@ -18,7 +18,7 @@ final class PlanText {
 
     private PlanText() {}
 
-    static void print(PrintWriter out, ObjectNode plan) {
+    static void print(PrintWriter out, ObjectNode plan, List<String> passes) {
         row(
                 out,
                 "parameters",
@@ -30,6 +30,7 @@ final class PlanText {
                                         plan.path("trained_parameters").asLong())
                                 : ""));
         row(out, "tokens", tokens(plan));
+        passes.forEach(line -> row(out, "data", line));
         row(
                 out,
                 "workers",

@@ -17,6 +17,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -39,6 +40,19 @@ public final class RecipeAdvice {
         return recipe.spec().kind() == RunKind.PRETRAIN ? new RecipeAdvice(recipe).all() : List.of();
     }
 
+    /** The passes of a pretraining recipe over its shard sets. */
+    static SourcePasses passes(Recipe recipe) {
+        RecipeAdvice shards = new RecipeAdvice(recipe);
+        RunSpec run = recipe.spec();
+        return SourcePasses.of(
+                run.train().steps(),
+                run.train().globalBatch(),
+                run.data().train().stream()
+                        .map(set ->
+                                new SourcePasses.Source(set.path(), set.weight(), shards.blocks(Path.of(set.path()))))
+                        .toList());
+    }
+
     private List<RecipeProblem> all() {
         List<RecipeProblem> advice = new ArrayList<>();
         OptionalInt end = endToken();
@@ -46,12 +60,7 @@ public final class RecipeAdvice {
             EndTokenRule.ofRecipe(spec.train().ignoreIndex(), end.getAsInt())
                     .ifPresent(said -> advice.add(problem("train.ignore_index", said)));
         }
-        List<ShardSource> train = spec.data().train();
-        List<PassesRule.Set> sets = new ArrayList<>();
-        for (ShardSource source : train) {
-            sets.add(new PassesRule.Set(source.path(), source.weight(), blocks(Path.of(source.path()))));
-        }
-        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), sets)
+        PassesRule.advice(spec.train().steps(), spec.train().globalBatch(), passes(recipe))
                 .ifPresent(said -> advice.add(problem("train.steps", said)));
         return advice;
     }

@@ -25,6 +25,7 @@ import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.NewChapter;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
+import org.steelworks.ops.cli.recipe.RecipePasses;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -118,6 +119,10 @@ public final class LocalTraining {
                     recipe,
                     RecipeWarnings.here(recipe, slots, 1),
                     command.commandLine().getErr());
+            if (!recipe.spec().kind().tunes()) {
+                // a fine-tuning run reports its passes once its examples are encoded
+                RecipePasses.ofJob(recipe).forEach(command.commandLine().getErr()::println);
+            }
         }
         LocalNode.Options options = new LocalNode.Options(
                 folder.resolve("node"),

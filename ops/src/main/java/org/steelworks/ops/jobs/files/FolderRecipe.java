@@ -16,6 +16,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.recipe.WeightDefault;
 
 /** Which recipe the files in a run's folder are of. Only reads; blocks on the disk. */
 public final class FolderRecipe {
@@ -78,13 +79,15 @@ public final class FolderRecipe {
         return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
     }
 
-    /** The recipe for the run in a folder, if there is one: without {@code data.template}, it takes the run's. */
+    /** The recipe for the run in a folder, if there is one: without {@code data.template} or weights, it takes the run's. */
     public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
-        String recorded = TemplateDefault.applies(recipe) ? recorded(dir) : "";
+        String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
+        if (recorded.isEmpty()) {
+            return recipe;
+        }
         try {
-            return recorded.isEmpty()
-                    ? recipe
-                    : TemplateDefault.ofRun(recipe, recipes.fixedKeys(recorded, RunFolder.RECIPE, dir));
+            FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
+            return WeightDefault.ofRun(TemplateDefault.ofRun(recipe, run), run);
         } catch (RecipeException e) {
             // the comparison with the recorded recipe reports this
             return recipe;

@@ -27,6 +27,7 @@ import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.eval.inference.TrainedPrompt;
+import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.jobs.files.SettingsRule;
 import org.steelworks.ops.jobs.files.StartingModel;
@@ -75,7 +76,7 @@ public final class TuningRun {
             return spec.kind().trains() ? TuningStart.ofPretraining(spec, dir) : spec;
         }
         if (!isMade(dir)) {
-            make(spec, dir, dir.resolve(FOLDER));
+            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER)));
         }
         return read(spec, dir);
     }
@@ -129,16 +130,30 @@ public final class TuningRun {
         return Files.isRegularFile(dir.resolve(FOLDER).resolve(FILE));
     }
 
+    /** The samples of each training set of a prepared run. */
+    public static List<Long> samples(Path dir) throws IOException {
+        return made(dir).rows().train().stream().map(RowsReport.RowSet::samples).toList();
+    }
+
+    /** How often a prepared run reads each of its files. */
+    public static SourcePasses passes(RunSpec spec, Path dir) throws IOException {
+        return TuningPasses.of(spec, samples(dir));
+    }
+
     /** What a prepared run is made of: a line of counts, then lines about its files and fields; empty for other kinds of run. */
     public static String examples(RunSpec spec, Path dir) throws IOException {
         if (!spec.kind().tunes()) {
             return "";
         }
         ExampleCounts counts = made(dir).rows().examples();
+        SourcePasses passes = passes(spec, dir);
+        List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
+                .flatMap(List::stream)
+                .toList();
         return String.join("; ", counts.lines()) + lateWarning(spec) + "\n"
                 + UntrainedEnd.warning(spec, dir)
                         .map(found -> line(found) + "\n")
-                        .orElse("") + String.join("\n", counts.input().lines());
+                        .orElse("") + String.join("\n", details);
     }
 
     /** Packing and examples that are left out may make a run shorter than its warm-up, which its files did not show. */
@@ -176,11 +191,11 @@ public final class TuningRun {
             String named = spec.objective().dpo().reference();
             Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
             try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other)) {
-                rows = ExampleRows.write(request, folder, reference);
+                rows = ExampleRows.write(request, spec.data().order(), folder, reference);
             }
         } else {
             // each step asks the reference itself
-            rows = ExampleRows.write(request, folder, (tokens, count) -> new double[count]);
+            rows = ExampleRows.write(request, spec.data().order(), folder, (tokens, count) -> new double[count]);
         }
         List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.finetune;
 
 import java.io.IOException;
+import java.util.List;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -16,9 +17,16 @@ import org.steelworks.gpu.plan.PacePlan;
  * @param validationLength as {@code length}, in validations
  * @param validationBatches micro-batches of one validation; 0 without validation data
  * @param computed how much of the padded rows is computed
+ * @param samples of each fine-tuning source; empty where the examples were not encoded
  */
 public record Workload(
-        long steps, int length, int longest, int validationLength, int validationBatches, PacePlan.Computed computed) {
+        long steps,
+        int length,
+        int longest,
+        int validationLength,
+        int validationBatches,
+        PacePlan.Computed computed,
+        List<Long> samples) {
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
     private static final double PADDING = 3.5;
 
@@ -38,7 +46,8 @@ public record Workload(
                 length,
                 length,
                 validates ? run.train().validateBatches() : 0,
-                grpo == null ? PacePlan.Computed.ALL : shared(run, length, grpo.promptTokens(), answers));
+                grpo == null ? PacePlan.Computed.ALL : shared(run, length, grpo.promptTokens(), answers),
+                List.of());
     }
 
     /**
@@ -60,8 +69,11 @@ public record Workload(
 
     private static Workload of(RunSpec run, RowLengths rows, RowLengths validation) {
         TrainSpec train = run.train();
-        long steps = rows.count().isPresent() && run.data().train().isEmpty()
-                ? TuningRun.steps(train, run.examples(), rows.count().getAsLong())
+        long steps = run.data().train().isEmpty()
+                ? TuningRun.steps(
+                        train,
+                        run.examples(),
+                        rows.sourceRows().stream().mapToLong(Long::longValue).sum())
                 : train.steps();
         double draws = (double) steps * train.globalBatch();
         boolean meetsAll = steps == 0 || draws >= rows.count().orElse(Long.MAX_VALUE);
@@ -75,7 +87,8 @@ public record Workload(
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
                 run.objective().dpo() == null
                         ? PacePlan.Computed.ALL
-                        : shared(run, length, rows.meanPrompt(), rows.meanAnswers()));
+                        : shared(run, length, rows.meanPrompt(), rows.meanAnswers()),
+                rows.sourceRows());
     }
 
     /** For a group or pair with so many tokens in its prompt, and in all of its answers. */

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.history;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
@@ -11,9 +12,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
+import org.steelworks.ops.jobs.data.RunDataState;
+import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.verify.ForkKeyRule;
 import org.steelworks.ops.jobs.verify.RecordedRun;
 
@@ -136,6 +140,17 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
             return List.of();
         }
         List<Double> weights = new ArrayList<>(ForkChanges.weights(parent, step));
+        ExamplesSpec examples = parent.spec().examples();
+        if (examples != null && ExamplesSpec.Source.concatenated(examples.train())) {
+            if (weights.size() == 1) {
+                throw new IllegalArgumentException(
+                        "the run's files were joined into one data set, because they have no weights and data.order is not permuted: start a new run with weights");
+            }
+            if (weights.equals(RunDataState.weights(parent.spec()))) {
+                // as in a recipe: once a file has a weight, the others have the weight 1
+                Collections.fill(weights, 1.0);
+            }
+        }
         for (String set : sets) {
             Matcher one = WEIGHT.matcher(key(set));
             if (one.matches()) {
@@ -164,13 +179,20 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
     /** A whole {@code data.train}, which may differ from the parent's in its weights only. */
     private static List<Double> listed(RecordedRun parent, String set) throws IOException {
         List<DataSpec.ShardSource> own = sources(parent.recipe().spec());
-        List<DataSpec.ShardSource> asked = sources(parent.read(List.of(set)).spec());
+        RunSpec changed = parent.read(List.of(set)).spec();
+        List<DataSpec.ShardSource> asked = sources(changed);
         if (!asked.stream()
                 .map(DataSpec.ShardSource::path)
                 .toList()
                 .equals(own.stream().map(DataSpec.ShardSource::path).toList())) {
             throw new IllegalArgumentException(SETS + " cannot name other data in a fork, only other weights: write for"
                     + " example data.train.0.weight=2. steel data add gives a pretraining run more shards");
+        }
+        if (changed.examples() != null
+                && ExamplesSpec.Source.concatenated(changed.examples().train())) {
+            return TuningRun.samples(parent.dir()).stream()
+                    .map(Long::doubleValue)
+                    .toList();
         }
         return asked.stream().map(DataSpec.ShardSource::weight).toList();
     }

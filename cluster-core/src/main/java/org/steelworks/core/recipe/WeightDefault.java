@@ -1,0 +1,66 @@
+package org.steelworks.core.recipe;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ExamplesSpec.Source;
+
+/**
+ * Keeps the meaning of a recipe whose fine-tuning files have no weights, for a run that exists. A new run concatenates such files.
+ * Earlier versions gave each the weight 1, and wrote that into the resolved recipe.
+ */
+public final class WeightDefault {
+    private static final String TRAIN = "data.train";
+    private static final String VALIDATION = "data.validation";
+
+    /** In a resolved list, either all files have a weight or none has, so the last one decides. */
+    private static final Pattern WEIGHTED = Pattern.compile(", weight: 1\\.0, learn: \\w+}]$");
+
+    private WeightDefault() {}
+
+    /** Whether a recipe has several training or validation files without weights. */
+    public static boolean applies(Recipe recipe) {
+        ExamplesSpec examples = recipe.spec().examples();
+        return examples != null
+                && (Source.concatenated(examples.train()) || Source.concatenated(examples.validation()));
+    }
+
+    /** The recipe for the run that has these settings. */
+    public static Recipe ofRun(Recipe recipe, FixedRecipeKeys run) {
+        return weighted(recipe, key -> WEIGHTED.matcher(run.values().getOrDefault(key, ""))
+                .find());
+    }
+
+    /** The recipe and its stages as earlier versions resolved them. */
+    public static Recipe ofEarlierVersions(Recipe recipe) {
+        Recipe own = weighted(recipe, key -> true);
+        return new Recipe(
+                own.spec(),
+                own.settings(),
+                own.stages().stream().map(WeightDefault::ofEarlierVersions).toList());
+    }
+
+    private static Recipe weighted(Recipe recipe, Predicate<String> keys) {
+        if (!applies(recipe)) {
+            return recipe;
+        }
+        ExamplesSpec examples = recipe.spec().examples();
+        List<Source> train = keys.test(TRAIN) ? Source.weighted(examples.train()) : examples.train();
+        List<Source> validation =
+                keys.test(VALIDATION) ? Source.weighted(examples.validation()) : examples.validation();
+        return new Recipe(
+                recipe.spec().withExamples(examples.withSources(train, validation)),
+                recipe.settings().stream()
+                        .map(setting -> listing(setting, TRAIN, train))
+                        .map(setting -> listing(setting, VALIDATION, validation))
+                        .toList(),
+                recipe.stages());
+    }
+
+    private static Setting listing(Setting setting, String key, List<Source> sources) {
+        return setting.key().equals(key) && !sources.isEmpty()
+                ? new Setting(key, new ValueType.Examples(false).write(sources), setting.origin())
+                : setting;
+    }
+}

@@ -1,0 +1,43 @@
+package org.steelworks.ops.cli.recipe;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.jobs.data.SourcePasses;
+import org.steelworks.ops.jobs.finetune.TuningPasses;
+import org.steelworks.ops.jobs.finetune.Workload;
+
+/** The passes of a recipe over its sources, before its run starts. Waits for disks. */
+public final class RecipePasses {
+    private RecipePasses() {}
+
+    /** The passes and their warnings as lines, for a recipe of any kind and its stages. */
+    public static List<String> ofJob(Recipe recipe) {
+        List<String> lines = new ArrayList<>();
+        RunSpec run = recipe.spec();
+        if (run.kind().trains()) {
+            // encoding takes seconds, and only packing makes the number of rows a poor estimate
+            boolean encodes =
+                    run.kind().tunes() && run.examples().packed() && run.model().init() != null;
+            SourcePasses passes = of(recipe, encodes ? Workload.of(run) : Workload.full(run));
+            passes.lines().forEach(line -> lines.add(run.kind().tunes() ? "about " + line : line));
+            lines.addAll(passes.warnings());
+        }
+        for (int i = 0; i < recipe.stages().size(); i++) {
+            for (String line : ofJob(recipe.stages().get(i))) {
+                lines.add("stage " + (i + 1) + ": " + line);
+            }
+        }
+        return lines;
+    }
+
+    /** Empty for a fork, whose data are those of its parent's folder. */
+    static SourcePasses of(Recipe recipe, Workload workload) {
+        RunSpec run = recipe.spec();
+        if (run.fork() != null) {
+            return new SourcePasses(List.of());
+        }
+        return run.kind().tunes() ? TuningPasses.estimated(run, workload) : RecipeAdvice.passes(recipe);
+    }
+}

@@ -1,0 +1,201 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.order.SampleOrder;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.recipe.RecipePasses;
+import org.steelworks.ops.jobs.data.RunData;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.history.ForkRequest;
+import org.steelworks.ops.jobs.verify.RecordedRun;
+
+/** Which rows an epoch over several files has, and what the commands say about it. */
+class EpochTest {
+    private static final String FILES = "train: [{path: large.jsonl}, {path: small.jsonl}, {path: medium.jsonl}]";
+    private static final String EQUAL = "train: [{path: large.jsonl, weight: 1}, {path: small.jsonl}]";
+
+    @TempDir
+    private Path folder;
+
+    private Path run;
+
+    @BeforeEach
+    void write() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        run = Files.createDirectory(folder.resolve("run"));
+        rows("large", 36);
+        rows("small", 4);
+        rows("medium", 11);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "sft | order: permuted | 51",
+                "sft | order: original | 51",
+                "sft | packing: apart, sequence_length: 150 | 26",
+                "dpo | sequence_length: 96 | 51",
+                "grpo | order: permuted | 51"
+            })
+    void shouldHaveEachRowOnceInEachEpoch(String kind, String keys, long rows) throws IOException {
+        RunSpec spec = TuningRun.prepared(recipe(kind, FILES + ", " + keys).spec(), run);
+
+        assertThat(spec.train().steps()).isEqualTo(rows);
+        assertEpochs(spec);
+    }
+
+    @Test
+    void shouldWeightHeldOutRowsByTheirNumberToo() throws IOException {
+        RunSpec spec = TuningRun.prepared(
+                recipe("sft", FILES + ", validation: {share: 0.3}").spec(), run);
+
+        assertEpochs(spec);
+        assertThat(spec.data().validation().stream()
+                        .mapToDouble(DataSpec.ShardSource::weight)
+                        .sum())
+                .isPositive()
+                .isEqualTo(51.0 - spec.train().steps());
+    }
+
+    @Test
+    void shouldReadOneFileAfterTheOtherInSequentialOrder() throws IOException {
+        RunSpec spec =
+                TuningRun.prepared(recipe("sft", FILES + ", order: sequential").spec(), run);
+
+        assertThat(blocks(spec, 0)).isEqualTo(LongStream.range(0, 51).boxed().toList());
+    }
+
+    @Test
+    void shouldKeepExplicitWeightsAndWarnInTrainPlanAndSubmit() throws IOException {
+        Recipe recipe = recipe("sft", EQUAL + ", sequence_length: 96");
+        RunSpec spec = TuningRun.prepared(recipe.spec(), run);
+        CliRun plan = CliRun.of("plan", folder.resolve("recipe.yaml"), "--workers", 1);
+
+        assertThat(blocks(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
+        assertThat(List.of(
+                        TuningRun.examples(spec, run),
+                        plan.out() + plan.err(),
+                        RecipePasses.ofJob(recipe).toString()))
+                .allSatisfy(said -> assertThat(said)
+                        .contains(
+                                "0.56 passes over " + folder.resolve("large.jsonl") + " (36 samples)",
+                                "5.00 passes over " + folder.resolve("small.jsonl"),
+                                "small.jsonl is repeated far more")
+                        .doesNotContain("large.jsonl is repeated"));
+    }
+
+    @Test
+    void shouldGiveThePassesOfPretraining() throws IOException {
+        TuningRun.prepared(recipe("sft", EQUAL + ", sequence_length: 96").spec(), run);
+        Path file = Files.writeString(
+                folder.resolve("pretrain.yaml"),
+                """
+                kind: pretrain
+                model: {config: model/config.json}
+                data: {train: [{path: run/examples/train-1}, {path: run/examples/train-2}], sequence_length: 96}
+                train: {steps: 18, global_batch: 4, micro_batch: 1}
+                """);
+
+        assertThat(RecipePasses.ofJob(OnePromptTest.read(file, List.of())).toString())
+                .contains("1.00 passes over", "9.00 passes over", "train-2 is repeated far more");
+    }
+
+    @Test
+    void shouldResumeANewRunWithoutWeights() throws IOException {
+        Recipe recipe = recipe("sft", FILES);
+        Path recorded = Files.writeString(run.resolve("recipe.resolved.yaml"), recipe.resolvedYaml());
+
+        assertThat(OnePromptTest.read(recorded, List.of()).spec().examples())
+                .isEqualTo(recipe.spec().examples());
+        assertThat(RecipeOptions.resuming(recipe, run).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
+    }
+
+    @Test
+    @Tag("long")
+    void shouldKeepEpochsWholeThroughContinueAndFork() throws IOException {
+        recipe("sft", FILES + ", sequence_length: 96");
+        Path fork = folder.resolve("fork");
+        succeed("train", folder.resolve("recipe.yaml"), "--dir", run, "--workers", 1, "--set", "train.global_batch=17");
+        succeed("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
+        Files.delete(run.resolve("examples/rows.json"));
+        // lost rows come back where they are the same
+        TuningRun.prepared(
+                OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
+                        .spec(),
+                run);
+        succeed("fork", run, "--at", 4, "--dir", fork, "--workers", 1, "--set", "train.optimizer.lr=1e-5");
+
+        for (Path dir : List.of(run, fork)) {
+            assertThat(IntStream.rangeClosed(4, 6)
+                            .mapToObj(step -> succeed("data", "show", dir, "--step", step))
+                            .flatMap(String::lines)
+                            .filter(line -> line.matches(".*│ (large|small|medium)\\d+.*")))
+                    .hasSize(51)
+                    .doesNotHaveDuplicates();
+        }
+        try (RecordedRun parent = RecordedRun.open(run)) {
+            ForkRequest weighted = new ForkRequest(4, List.of("data.train.1.weight=2"), List.of(), 0);
+            assertThat(weighted.recipe(parent).spec().fork().weights()).containsExactly(1.0, 2.0, 1.0);
+        }
+    }
+
+    private static String succeed(Object... arguments) {
+        CliRun done = CliRun.of(arguments);
+        assertThat(done.exitCode()).as(done.err()).isZero();
+        return done.out();
+    }
+
+    private void assertEpochs(RunSpec spec) throws IOException {
+        for (int epoch = 0; epoch < 3; epoch++) {
+            assertThat(blocks(spec, epoch))
+                    .containsExactlyInAnyOrderElementsOf(
+                            LongStream.range(0, spec.train().steps()).boxed().toList());
+        }
+        assertThat(TuningRun.examples(spec, run)).contains("1.00 passes over").doesNotContain("repeated");
+    }
+
+    /** A step has one sample. */
+    private List<Long> blocks(RunSpec spec, int epoch) throws IOException {
+        try (RunData data = RunData.open(spec, run)) {
+            long rows = spec.train().steps();
+            assertThat(data.ledger().blocks()).isEqualTo(rows);
+            SampleOrder order = SampleOrder.of(spec.data().order(), spec.train().seed(), data.ledger());
+            return LongStream.range(epoch * rows, (epoch + 1) * rows)
+                    .mapToObj(order::blockOf)
+                    .toList();
+        }
+    }
+
+    private void rows(String name, int count) throws IOException {
+        Files.write(
+                folder.resolve(name + ".jsonl"),
+                IntStream.range(0, count)
+                        .mapToObj(i -> "{\"prompt\": \"" + name + i
+                                + "\", \"answer\": \"1\", \"chosen\": \"1\", \"rejected\": \"2\"}")
+                        .toList());
+    }
+
+    private Recipe recipe(String kind, String data) throws IOException {
+        String text = "kind: " + kind + "\nmodel: {init: model}\ndata: {" + data + "}\n"
+                + "train: {epochs: 1, global_batch: 1, micro_batch: 1, precision: fp32}\n"
+                + (kind.equals("grpo") ? "grpo: {prompt_tokens: 100, new_tokens: 8}" : "");
+        return OnePromptTest.read(Files.writeString(folder.resolve("recipe.yaml"), text), List.of());
+    }
+}

@@ -1,0 +1,107 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.recipe.WeightDefault;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.history.ForkRequest;
+import org.steelworks.ops.jobs.verify.RecordedRun;
+
+/** An SFT run over two files that commit c1eb0f9b left unfinished keeps its rows and their order. */
+@Timeout(300)
+class ReleasedCallsSystemTest {
+    private static final Path ROOT = Path.of("/tmp/steelworks-released-calls");
+    private static final Path RUN = ROOT.resolve("run");
+    private static final Path RECIPE = ROOT.resolve("work/sft.yaml");
+    private static final Path ROWS = RUN.resolve("examples/train-2/rows_0000000000.bin");
+
+    /** Another CPU rounds fp32 sums differently, by about 1e-7 each. */
+    private static final double OTHER_CPU = 1e-3;
+
+    private ReleasedFolders folders;
+    private byte[] rows;
+
+    @BeforeEach
+    void lay() throws IOException {
+        folders = ReleasedFolders.lay("calls.zip", ROOT);
+        rows = Files.readAllBytes(ROWS);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        folders.close();
+    }
+
+    @Test
+    void shouldResumeFromTheRecipeFileWithoutWeights() throws Exception {
+        succeed("train", RECIPE, "--dir", RUN, "--workers", 1, "--port", 0, "--resume", "--new-chapter");
+
+        String[] released = ReleasedFolders.columns("calls-ends.txt", "run");
+        List<String> metrics = Files.readAllLines(RUN.resolve("metrics.jsonl"));
+        assertThat(ROWS).hasBinaryContent(rows);
+        assertThat(succeed("data", "show", RUN, "--step", 43) + succeed("data", "show", RUN, "--step", 44))
+                .containsSubsequence("many 4", "few 0", "many 0", "few 1");
+        assertThat(new ObjectMapper()
+                        .readTree(metrics.get(metrics.size() - 1))
+                        .path("loss")
+                        .asDouble())
+                .isCloseTo(Double.parseDouble(released[3]), within(OTHER_CPU));
+        // another CPU model starts a new chapter
+        if (StepLedgerReader.chapter(new DirectoryStore(RUN), "").number() == 1) {
+            assertThat(ReleasedFolders.reached(RUN)).isEqualTo(new ReleasedFolders.End(released[1], released[2]));
+        }
+    }
+
+    @Test
+    void shouldResolveTheRecipeAsThatCommitDidForARepeatedKey() throws IOException {
+        assertThat(Files.readString(RUN.resolve("recipe.resolved.yaml")))
+                .endsWith(WeightDefault.ofEarlierVersions(OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
+                        .resolvedYaml());
+    }
+
+    @Test
+    void shouldGiveAForkWithoutWeightsTheSizesOfTheFiles() throws IOException {
+        String files = "data.train=[{path: @/many.jsonl}, {path: @/few.jsonl}]".replace("@", ROOT + "/work");
+        try (RecordedRun parent = RecordedRun.open(RUN)) {
+            assertThat(new ForkRequest(5, List.of(files), List.of(), 0)
+                            .recipe(parent)
+                            .spec()
+                            .fork()
+                            .weights())
+                    .containsExactly(9.0, 2.0);
+        }
+    }
+
+    @Test
+    void shouldNotReplaceLostRowsByOthers() throws IOException {
+        Files.delete(RUN.resolve("examples/rows.json"));
+        Files.writeString(ROOT.resolve("work/few.jsonl"), "{\"question\": \"a\", \"answer\": \"b\"}");
+        RunSpec spec = RecipeOptions.resuming(OnePromptTest.read(RECIPE, List.of()), RUN)
+                .spec();
+
+        assertThatThrownBy(() -> TuningRun.prepared(spec, RUN)).hasMessageContaining("gives other rows");
+        assertThat(ROWS).hasBinaryContent(rows);
+        assertThat(TuningRun.isMade(RUN)).isFalse();
+    }
+
+    private static String succeed(Object... arguments) {
+        CliRun done = CliRun.of(arguments);
+        assertThat(done.exitCode()).as(done.err()).isZero();
+        return done.out();
+    }
+}
