@@ -73,10 +73,10 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             int bos = start.length == 1 ? start[0] : namedBos(words, chat, spec, ends);
             String addedBos = start.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
+            Optional<String> ollama = program.flatMap(own ->
+                    OllamaTemplate.of(own, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
-                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, ends, jinja),
-                    program.flatMap(own -> OllamaTemplate.of(own, addedBos, LocalDateTime.now(ZoneId.systemDefault()))),
-                    notes);
+                    new GgufVocabulary(segmentation, tokens, bos, start.length == 1, ends, jinja), ollama, notes);
         }
     }
 

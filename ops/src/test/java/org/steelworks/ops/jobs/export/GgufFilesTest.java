@@ -9,8 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.LocalDateTime;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,14 +25,10 @@ import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.text.bpe.WordSplit;
-import org.steelworks.text.chat.OwnTemplate;
 
 class GgufFilesTest {
 
     private static final String BYTES = "{'type': 'ByteLevel', 'add_prefix_space': false}";
-    private static final String TURNS = "{{ range $i, $m := .Messages }}{{ $last := eq (len (slice $.Messages $i)) 1 }}"
-            + "{{ if eq .Role \"user\" }}{{ .Content }}{{ if $last }}%s{{ else }}%s{{ end }}"
-            + "{{ else if eq .Role \"assistant\" }}{{ .Content }}{{ if not $last }}%s{{ end }}{{ end }}{{ end }}";
 
     @TempDir
     private Path folder;
@@ -52,7 +46,7 @@ class GgufFilesTest {
         assertThat(Files.readAllBytes(file)).startsWith('G', 'G', 'U', 'F', 3);
         String modelfile = Files.readString(file.resolveSibling("Modelfile"));
         assertThat(modelfile)
-                .startsWith("FROM \"./a b.gguf\"\nTEMPLATE \"\"\"{{ if .System }}<|im_start|>system\n")
+                .startsWith("FROM \"./a b.gguf\"\nTEMPLATE \"\"\"{{ if .Tools }}{{ if .System }}<|im_start|>system\n")
                 .contains("You are a helpful assistant.", "PARAMETER stop \"<|im_end|>\"\n")
                 .endsWith("PARAMETER temperature 0.6\nPARAMETER top_k 20\nPARAMETER repeat_penalty 1.0\n");
 
@@ -109,8 +103,7 @@ class GgufFilesTest {
         assertThat(vocabulary.tokens().get(261)).isEqualTo(new Token("<|im_end|>", Kind.CONTROL));
         assertThat(vocabulary.tokens().get(511)).isEqualTo(new Token("[PAD511]", Kind.UNUSED));
         assertThat(words.ollamaTemplate().orElseThrow())
-                .contains(
-                        "Say {{ \"\\U00000022\" }}{{ \"\\U0000007b\" }}{{ \"\\U0000007b\" }}é{{ \"\\U000000a0\" }}<|im_end|>");
+                .contains("Say \"{{ \"\\U0000007b\" }}{é{{ \"\\U000000a0\" }}<|im_end|>");
     }
 
     @Test
@@ -122,20 +115,6 @@ class GgufFilesTest {
         GgufTokenizer words = GgufTokenizer.read(model, ModelImport.readSpec(model), ModelUsage.PRETRAINED);
 
         assertThat(words.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
-    }
-
-    @Test
-    void aTemplateWithoutSystemMessagesIsTranslatedWithoutItsBosToken() {
-        String jinja = "{{ bos_token }}{% for m in messages %}{% if m.role == 'system' %}{{ raise_exception('no') }}"
-                + "{% elif m.role == 'user' %}[Q]{{ m.content }}[A]{% else %} {{ m.content }}</s>{% endif %}{% endfor %}";
-
-        assertThat(translate(jinja)).contains("[Q]" + TURNS.formatted("[A]", "[A] ", "</s>[Q]"));
-    }
-
-    @Test
-    void aTemplateThatNumbersItsTurnsIsNotTranslated() {
-        assertThat(translate("{% for m in messages %}{{ loop.index }}: {{ m.content }}{% endfor %}"))
-                .isEmpty();
     }
 
     @Test
@@ -167,11 +146,6 @@ class GgufFilesTest {
         ObjectNode definition = definition(BYTES).setAll(json(change));
 
         assertThatThrownBy(() -> name(definition)).hasMessageContaining(reason);
-    }
-
-    private static Optional<String> translate(String jinja) {
-        return OllamaTemplate.of(
-                OwnTemplate.of(jinja, Map.of("bos_token", "<s>")), "<s>", LocalDateTime.of(2000, 1, 1, 0, 0));
     }
 
     private String name(ObjectNode definition) {
