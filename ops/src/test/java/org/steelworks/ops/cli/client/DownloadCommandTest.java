@@ -44,6 +44,7 @@ import org.steelworks.ops.cli.FaultyRelay;
 import org.steelworks.ops.cli.FaultyRelay.Fault;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import org.steelworks.ops.node.http.RunningServer;
 
@@ -125,6 +126,18 @@ class DownloadCommandTest {
         writeWideModel(run.dir().resolve("model"));
         TinyModel.writeCheckpoints(run.dir(), steps);
         return run;
+    }
+
+    @Test
+    void theModelHasTheLicenceThatItsRunKept() throws Exception {
+        RunRequest run = trained(1);
+        Path kept = Files.createDirectory(run.dir().resolve(RunLicence.FOLDER));
+        Files.writeString(kept.resolve("README.md"), "---\nlicense: other\n---\n");
+        Files.writeString(kept.resolve("LICENSE"), "Research only.");
+
+        assertThat(download(run).exitCode()).isZero();
+        assertThat(out.resolve("LICENSE")).hasContent("Research only.");
+        assertThat(out.resolve("README.md")).content().startsWith("---\nlicense: other\n");
     }
 
     /** A model of about 9 MB, which is more than the server reads ahead of the client. */
