@@ -44,8 +44,9 @@ public final class AdaptedModel implements WeightSource, Closeable {
     private final ModelImport base;
     private final LoraAdapter adapter;
     private final LoraSpec lora;
-    private final String baseDigest;
+    private String baseDigest;
     private boolean checked;
+    private boolean otherWeights;
 
     private AdaptedModel(String name, ModelImport base, LoraAdapter adapter, LoraSpec lora, String baseDigest) {
         this.name = name;
@@ -65,24 +66,59 @@ public final class AdaptedModel implements WeightSource, Closeable {
 
     /** Reads the adapter of a checkpoint that holds one, and opens its base. */
     public static AdaptedModel of(CheckpointFolder checkpoint) throws IOException {
+        return of(checkpoint, null);
+    }
+
+    /** @param otherBase the folder that replaces the recorded base, or null */
+    public static AdaptedModel of(CheckpointFolder checkpoint, Path otherBase) throws IOException {
         CheckpointFacts facts = checkpoint.manifest().facts();
         LoraAdapter adapter;
         try (CheckpointWeights weights = CheckpointWeights.checking(checkpoint)) {
             adapter = LoraAdapter.read(ParameterTable.of(facts.model()), weights::read);
         }
-        Path folder = baseFolder(checkpoint);
+        Path folder = otherBase == null ? baseFolder(checkpoint) : otherBase;
         if (!isModel(folder)) {
             throw new NoSuchFileException(
                     checkpoint.name() + " holds a LoRA adapter, and its base model is no longer in " + folder
-                            + ": restore that folder, or copy the model to the folder " + START + " of the run");
+                            + ": restore that folder, give another with --base, or copy the model to the folder "
+                            + START + " of the run");
         }
-        ModelImport base = ModelImport.open(folder, facts.model().base());
+        ModelSpec spec = facts.model().base();
+        if (otherBase != null) {
+            spec = baseSpec(checkpoint.name(), folder, "with --base");
+            if (!shapes(spec).equals(shapes(facts.model().base()))) {
+                throw new FormatException(
+                        "the adapter " + checkpoint.name() + " is for another base model than " + folder
+                                + " (their parameters differ in name or shape): give a model of the same architecture with --base");
+            }
+        }
+        ModelImport base = ModelImport.open(folder, spec);
         return new AdaptedModel(
                 checkpoint.name(),
                 base,
                 adapter,
                 facts.model().lora(),
                 facts.base().digest());
+    }
+
+    private static List<String> shapes(ModelSpec spec) {
+        return ParameterTable.of(spec).parameters().stream()
+                .map(parameter -> parameter.name() + parameter.shape())
+                .toList();
+    }
+
+    /** @param how the ways to give this adapter another base */
+    private static ModelSpec baseSpec(String adapter, Path base, String how) throws IOException {
+        try {
+            return ModelImport.readSpec(base);
+        } catch (IllegalArgumentException | FormatException e) {
+            throw new FormatException(unusableBase(adapter, e.getMessage(), how), e);
+        }
+    }
+
+    /** The message for a base model that cannot be loaded, such as a quantized one. */
+    public static String unusableBase(String adapter, String why, String how) {
+        return "the base model of the adapter " + adapter + " cannot be used (" + why + "): give another base " + how;
     }
 
     private static boolean isModel(Path folder) {
@@ -108,11 +144,13 @@ public final class AdaptedModel implements WeightSource, Closeable {
     /**
      * Reads a PEFT folder and opens its base, which is a folder or a model in the hub's cache.
      *
+     * @param otherBase the folder that replaces the base that the adapter names, or null
      * @throws FormatException where the adapter has an option that is not supported, or is for another model
      */
-    public static AdaptedModel ofPeft(Path folder) throws IOException {
-        PeftConfig config = PeftConfig.read(folder);
-        ModelImport base = ModelImport.open(config.baseFolder());
+    public static AdaptedModel ofPeft(Path folder, Path otherBase) throws IOException {
+        PeftConfig config = PeftConfig.read(folder, otherBase);
+        Path files = config.baseFolder();
+        ModelImport base = ModelImport.open(files, baseSpec(folder.toString(), files, PeftConfig.OTHER_BASE));
         try {
             return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
         } catch (IOException | RuntimeException e) {
@@ -141,7 +179,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
         if (baseDigest != null && !baseDigest.equals(digest.hex())) {
             throw new FormatException("the adapter " + name + " is for another base model than " + base.folder()
                     + " (the digest of those weights is " + digest.hex() + ", the adapter needs " + baseDigest
-                    + "): put the model that it was trained on there");
+                    + "): put the model that it was trained on there, or choose a base with --base");
         }
         checked = true;
     }
@@ -151,6 +189,22 @@ public final class AdaptedModel implements WeightSource, Closeable {
         if (!checked && baseDigest != null) {
             checkBase(base.digest());
         }
+    }
+
+    /** Accepts the base whatever its weights are, because the user chose it. */
+    public void acceptBase() throws IOException {
+        if (baseDigest == null) {
+            return;
+        }
+        String trainedOn = baseDigest;
+        baseDigest = base.digest().hex();
+        checked = true;
+        otherWeights = !baseDigest.equals(trainedOn);
+    }
+
+    /** Whether the accepted base is known to differ from the one that the adapter was trained on. */
+    public boolean hasOtherBase() {
+        return otherWeights;
     }
 
     /** Null where the adapter does not know it. */

@@ -30,6 +30,10 @@ public final class PeftConfig {
     public static final String BASE_FILE = "steelworks_base.json";
 
     private static final String BASE = "base_model_name_or_path";
+
+    /** The two ways to give an adapter another base, for messages. */
+    public static final String OTHER_BASE = "with --base, or as " + BASE + " in " + FILE;
+
     private static final String DIGEST = "weights_digest";
     private static final long MAX_BYTES = 1 << 20;
 
@@ -63,9 +67,13 @@ public final class PeftConfig {
     private final Path folder;
     private final JsonNode config;
 
-    private PeftConfig(Path folder, JsonNode config) {
+    /** Null for the base that the file names. */
+    private final Path otherBase;
+
+    private PeftConfig(Path folder, JsonNode config, Path otherBase) {
         this.folder = folder;
         this.config = config;
+        this.otherBase = otherBase;
     }
 
     /** Whether a folder holds an adapter. As in transformers, that counts even beside a {@code config.json}, unless weights are there too. */
@@ -77,7 +85,12 @@ public final class PeftConfig {
 
     /** @throws FormatException naming the option that is not supported */
     public static PeftConfig read(Path folder) throws IOException {
-        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)));
+        return read(folder, null);
+    }
+
+    /** @param otherBase the folder that replaces the adapter's base model, or null */
+    public static PeftConfig read(Path folder, Path otherBase) throws IOException {
+        PeftConfig read = new PeftConfig(folder, json(folder.resolve(FILE)), otherBase);
         read.check();
         return read;
     }
@@ -103,11 +116,12 @@ public final class PeftConfig {
             throw new FormatException(folder.resolve(FILE)
                     + ": r must be a positive integer and lora_alpha a number: save the adapter again");
         }
-        if (!config.path(BASE).isTextual()
-                || config.path(BASE).asText().isBlank()
-                || config.path(BASE).asText().contains("\0")) {
+        if (otherBase == null
+                && (!config.path(BASE).isTextual()
+                        || config.path(BASE).asText().isBlank()
+                        || config.path(BASE).asText().contains("\0"))) {
             throw new FormatException(
-                    folder.resolve(FILE) + " names no base model: set " + BASE + " to its folder or hub name");
+                    folder.resolve(FILE) + " names no base model: give its folder or hub name " + OTHER_BASE);
         }
     }
 
@@ -154,9 +168,15 @@ public final class PeftConfig {
         return false;
     }
 
+    private String baseName() {
+        return otherBase == null
+                ? config.path(BASE).asText()
+                : otherBase.toAbsolutePath().toString();
+    }
+
     /** The folders that the base model's name may mean, in order: relative to the adapter, then to the current folder. */
     public List<Path> basePaths() {
-        String name = config.path(BASE).asText();
+        String name = baseName();
         return Stream.of(folder.resolve(name), Path.of(name))
                 .map(path -> path.toAbsolutePath().normalize())
                 .distinct()
@@ -168,7 +188,7 @@ public final class PeftConfig {
         String revision = config.path("revision").isTextual()
                 ? "@" + config.path("revision").asText()
                 : "";
-        return HubName.parse(config.path(BASE).asText() + revision)
+        return HubName.parse(baseName() + revision)
                 .filter(name -> basePaths().stream().noneMatch(Files::exists));
     }
 
@@ -178,13 +198,12 @@ public final class PeftConfig {
         return Stream.concat(basePaths().stream(), onHub.flatMap(HubCache.ofProcess()::snapshot).stream())
                 .filter(Files::isDirectory)
                 .findFirst()
-                .orElseThrow(() -> new NoSuchFileException(
-                        "the base model " + config.path(BASE).asText() + " of the adapter " + folder
-                                + (onHub.isPresent()
-                                        ? " is neither a folder nor in the hub's cache: download it with steel generate --model "
-                                                + folder + ", or"
-                                        : " is not a folder here:")
-                                + " set " + BASE + " in " + FILE + " to its folder or hub name"));
+                .orElseThrow(() -> new NoSuchFileException("the base model " + baseName() + " of the adapter " + folder
+                        + (onHub.isPresent()
+                                ? " is neither a folder nor in the hub's cache: download it with steel generate --model "
+                                        + folder + ", or"
+                                : " is not a folder here:")
+                        + " give its folder or hub name " + OTHER_BASE));
     }
 
     /** Null unless the adapter was exported here. */

@@ -117,7 +117,6 @@ final class PeftWeights {
 
     private static FormatException forAnotherModel(PeftConfig config, ModelImport base, String why) {
         return new FormatException("the adapter " + config.folder() + " is for another base model than " + base.folder()
-                + " (" + why + "): set base_model_name_or_path in " + PeftConfig.FILE
-                + " to the model that it was trained on");
+                + " (" + why + "): give the model that it was trained on " + PeftConfig.OTHER_BASE);
     }
 }

@@ -41,10 +41,14 @@ public record GenerationDefaults(
         }
     }
 
-    /** Those of a model's folder. A PEFT adapter without its own has those of its base. */
-    public static GenerationDefaults of(Path model) throws IOException {
+    /**
+     * Those of a model's folder. A PEFT adapter without its own has those of its base.
+     *
+     * @param base replaces the base model of an adapter, or null
+     */
+    public static GenerationDefaults of(Path model, Path base) throws IOException {
         boolean ofBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
-        Path file = (ofBase ? PeftConfig.read(model).baseFolder() : model).resolve(FILE);
+        Path file = (ofBase ? PeftConfig.read(model, base).baseFolder() : model).resolve(FILE);
         JsonNode config = Files.isRegularFile(file)
                 ? CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
                 : CanonicalJson.read("{}", FILE);

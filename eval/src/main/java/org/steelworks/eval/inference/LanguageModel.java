@@ -15,7 +15,9 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.data.finetune.example.ThinkingRule;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
@@ -28,6 +30,7 @@ import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -55,6 +58,9 @@ public final class LanguageModel implements AutoCloseable {
     /** Empty where it was not fine-tuned here. */
     private Optional<TrainedPrompt> trained = Optional.empty();
 
+    /** The chat template with thinking turned on or off; empty if the user chose neither. */
+    private Optional<ChatTemplateText> switched = Optional.empty();
+
     private List<Integer> endTokens = List.of();
 
     private LanguageModel(
@@ -76,7 +82,12 @@ public final class LanguageModel implements AutoCloseable {
      * @throws IOException when model or tokenizer cannot be read, or do not belong together
      */
     public static LanguageModel load(Path path, Path tokenizer, ModelDevice on) throws IOException {
-        return load(path, tokenizer, on, size -> {});
+        return load(new ModelChoice(path, tokenizer, null, Thinking.AUTO), on);
+    }
+
+    /** The same with all that a user can replace. */
+    public static LanguageModel load(ModelChoice choice, ModelDevice on) throws IOException {
+        return load(choice, on, size -> {});
     }
 
     /**
@@ -84,17 +95,20 @@ public final class LanguageModel implements AutoCloseable {
      *
      * @param room hears what it is before the weights are read, and throws where there is no room
      */
-    public static LanguageModel load(Path path, Path tokenizer, ModelDevice on, Consumer<ModelSize> room)
-            throws IOException {
-        try (ModelFolder folder = ModelFolder.open(path)) {
+    public static LanguageModel load(ModelChoice choice, ModelDevice on, Consumer<ModelSize> room) throws IOException {
+        try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
             ModelSize size = ModelSize.of(folder, on);
             room.accept(size);
-            Optional<Tokenizer> words = openTokenizer(folder, tokenizer);
+            Optional<Tokenizer> words = openTokenizer(folder, choice.tokenizer());
             try {
-                Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, tokenizer);
+                Optional<TrainedPrompt> trained = TrainedPrompt.of(folder, choice.tokenizer());
                 List<Integer> endTokens = endTokens(folder, trained);
+                Optional<ChatTemplateText> switched = words.isEmpty() || choice.thinking() == Thinking.AUTO
+                        ? Optional.empty()
+                        : withThinking(words.get(), trained, choice.thinking());
                 LanguageModel model = start(folder.name(), size, folder.notes(), folder.source(), words, on);
                 model.trained = trained;
+                model.switched = switched;
                 model.endTokens = endTokens;
                 return model;
             } catch (IOException | RuntimeException e) {
@@ -240,7 +254,22 @@ public final class LanguageModel implements AutoCloseable {
 
     /** The Jinja text of {@link #chat}; empty where neither training nor the tokenizer gives one. */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
-        return trained.isEmpty() ? TemplateRule.untrained(tokenizer()) : trained.map(TrainedPrompt::template);
+        return switched.isPresent() ? switched : template(tokenizer(), trained);
+    }
+
+    private static Optional<ChatTemplateText> template(Tokenizer words, Optional<TrainedPrompt> trained)
+            throws IOException {
+        return trained.isEmpty() ? TemplateRule.untrained(words) : trained.map(TrainedPrompt::template);
+    }
+
+    private static Optional<ChatTemplateText> withThinking(
+            Tokenizer words, Optional<TrainedPrompt> trained, Thinking thinking) throws IOException {
+        Optional<ChatTemplateText> own = template(words, trained);
+        if (own.isEmpty() && thinking == Thinking.ON) {
+            throw new InvalidTokenizer(
+                    words + " has no chat template, so there is no thinking to turn on: omit --thinking");
+        }
+        return own.isEmpty() ? own : Optional.of(ThinkingRule.apply(own.get(), thinking, "--thinking"));
     }
 
     /** Whether it was fine-tuned here, so that {@link #chat} gives the default system message of its training. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -60,7 +61,7 @@ public final class ModelFolder implements Closeable {
         this.source = source;
         this.owner = source;
         this.tokenizerPlaces = tokenizerPlaces;
-        this.notes = notes;
+        this.notes = new ArrayList<>(notes);
     }
 
     /**
@@ -69,6 +70,44 @@ public final class ModelFolder implements Closeable {
      * @throws NoSuchFileException when there is nothing at that path
      */
     public static ModelFolder open(Path path) throws IOException {
+        return open(path, null);
+    }
+
+    /** @param base the folder that replaces the base model of an adapter, or null */
+    public static ModelFolder open(Path path, Path base) throws IOException {
+        if (base == null) {
+            return find(path, null);
+        }
+        if (!Files.isRegularFile(base.resolve("config.json")) || PeftConfig.isIn(base)) {
+            throw new NoSuchFileException("--base " + base + " is not a model folder with config.json and weights:"
+                    + " give such a folder or a hub name; steel export makes one from a run or an adapter");
+        }
+        ModelFolder model = find(path, base.toAbsolutePath().normalize());
+        try {
+            if (!(model.source instanceof AdaptedModel adapted)) {
+                throw new IllegalArgumentException(
+                        path + " is not a LoRA adapter, so it has no base model to replace: omit --base");
+            }
+            adapted.acceptBase();
+            if (adapted.hasOtherBase()) {
+                model.notes.add("The adapter " + model.name + " was trained on other weights than those of " + base
+                        + ", so its answers may differ.");
+            }
+            return model;
+        } catch (IOException | RuntimeException e) {
+            try (model) {
+                throw e;
+            }
+        }
+    }
+
+    /** Whether a path is a PEFT adapter, or a checkpoint or run of LoRA. */
+    public static boolean isAdapter(Path path) throws IOException {
+        return PeftConfig.isIn(path)
+                || (!Files.isRegularFile(path.resolve("config.json")) && hasLora(CheckpointLocation.find(path)));
+    }
+
+    private static ModelFolder find(Path path, Path base) throws IOException {
         if (!Files.exists(path)) {
             throw new NoSuchFileException(
                     path + ": there is no such folder; specify a Hugging Face model folder, a checkpoint"
@@ -79,7 +118,7 @@ public final class ModelFolder implements Closeable {
         }
         Path folder = path.toAbsolutePath().normalize();
         if (PeftConfig.isIn(folder)) {
-            return ofPeft(folder, nameOf(folder, path.toString()));
+            return ofPeft(folder, nameOf(folder, path.toString()), base);
         }
         if (Files.isRegularFile(folder.resolve("config.json"))) {
             ModelImport model = ModelImport.open(folder);
@@ -91,7 +130,7 @@ public final class ModelFolder implements Closeable {
         }
         CheckpointLocation.Found found = CheckpointLocation.find(folder);
         return hasLora(found)
-                ? of(found, AdaptedModel.of(found.checkpoint()), placesAround(folder))
+                ? of(found, AdaptedModel.of(found.checkpoint(), base), placesAround(folder))
                 : of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
     }
 
@@ -100,8 +139,8 @@ public final class ModelFolder implements Closeable {
     }
 
     /** What the adapter's folder lacks of tokenizer and generation settings is the base's. */
-    private static ModelFolder ofPeft(Path folder, String name) throws IOException {
-        AdaptedModel model = AdaptedModel.ofPeft(folder);
+    private static ModelFolder ofPeft(Path folder, String name, Path otherBase) throws IOException {
+        AdaptedModel model = AdaptedModel.ofPeft(folder, otherBase);
         Path base = model.base().folder();
         String origin = "adapter " + nameOf(folder, String.valueOf(folder.getFileName())) + " on "
                 + nameOf(base, String.valueOf(base.getFileName()));
@@ -126,7 +165,9 @@ public final class ModelFolder implements Closeable {
                 checkpoint.name(),
                 "step " + facts.step() + " of recipe " + facts.recipeDigest(),
                 facts.tokenizerDigest(),
-                facts.model().base(),
+                weights instanceof AdaptedModel adapted
+                        ? adapted.base().spec()
+                        : facts.model().base(),
                 weights,
                 tokenizerPlaces,
                 found.passedOver());
@@ -152,7 +193,9 @@ public final class ModelFolder implements Closeable {
 
     /** Where the weights come from, for the card of an exported model. */
     public String origin() {
-        return origin;
+        return source instanceof AdaptedModel adapted && adapted.hasOtherBase()
+                ? origin + ", with another base than in training"
+                : origin;
     }
 
     /**
@@ -189,7 +232,7 @@ public final class ModelFolder implements Closeable {
 
     /** What a user should know, such as newer checkpoints that were passed over; a sentence each. */
     public List<String> notes() {
-        return notes;
+        return List.copyOf(notes);
     }
 
     /** Its folder where it is a Hugging Face model, and for a PEFT adapter the one with its generation settings; empty for a checkpoint. */

@@ -111,8 +111,13 @@ public record TextGenerator(LanguageModel model) {
         if (listener instanceof TextStream stream) {
             stream.end();
         }
-        String text = model.hasTokenizer() ? model.tokenizer().decode(ids, true) : "";
+        String text = model.hasTokenizer() ? text(ids) : "";
         return new Written(boxed(prompt), boxed(ids), text, completion.end());
+    }
+
+    /** The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block. */
+    public String text(int[] ids) throws IOException {
+        return TextStream.decode(model.tokenizer(), ids);
     }
 
     private void checkIds(int[] prompt) {

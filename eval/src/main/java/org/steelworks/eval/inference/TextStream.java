@@ -1,24 +1,53 @@
 package org.steelworks.eval.inference;
 
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Gives the text of an answer while it is written, without special tokens. */
+/** Gives the text of an answer while it is written, without special tokens other than the tags of reasoning. */
 final class TextStream implements Generator.TokenListener {
+    private static final List<String> TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
+
+    private final Tokenizer tokenizer;
     private final TokenText text;
     private final Consumer<String> pieces;
 
     TextStream(Tokenizer tokenizer, Consumer<String> pieces) {
+        this.tokenizer = tokenizer;
         this.text = new TokenText(tokenizer, true);
         this.pieces = pieces;
     }
 
     @Override
     public boolean onToken(Completion.Token token) {
-        give(text.add(token.id()));
+        add(token.id());
         return true;
+    }
+
+    /** The text of a finished answer. */
+    static String decode(Tokenizer tokenizer, int[] ids) {
+        if (TAGS.stream().noneMatch(tokenizer.special().byText()::containsKey)) {
+            return tokenizer.decode(ids, true);
+        }
+        StringBuilder all = new StringBuilder();
+        TextStream stream = new TextStream(tokenizer, all::append);
+        IntStream.of(ids).forEach(stream::add);
+        stream.end();
+        return all.toString();
+    }
+
+    private void add(int id) {
+        for (String tag : TAGS) {
+            if (tokenizer.special().byText().getOrDefault(tag, -1) == id) {
+                give(text.end() + tag);
+                return;
+            }
+        }
+        give(text.add(id));
     }
 
     /** Gives what was held back. */

@@ -89,7 +89,7 @@ final class ChatExamRun implements TaskRun {
 
     /** @param line with an answer to the item; it is given the verdict */
     static void judge(ObjectNode line, ChoiceItem item, ChoiceExam exam, boolean reasoned) {
-        Found found = exam.answer(WrittenAnswer.response(line), item, reasoned);
+        Found found = exam.answer(WrittenAnswer.answer(line), item, reasoned);
         WrittenAnswer.verdict(
                 line,
                 found.answer(),

@@ -19,9 +19,11 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.read.input.PassedOver;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.journal.SampleJournal;
@@ -143,7 +145,9 @@ public final class EvalRun {
             openers.add(read(task, mappers));
         }
         List<TaskRun> runs = new ArrayList<>();
-        try (LanguageModel model = LanguageModel.load(spec.model(), spec.tokenizer(), device)) {
+        ModelChoice choice = new ModelChoice(
+                spec.model(), spec.tokenizer(), spec.base(), spec.asking().thinking());
+        try (LanguageModel model = LanguageModel.load(choice, device)) {
             for (Opener opener : openers) {
                 runs.addAll(opener.open(model));
             }
@@ -226,6 +230,9 @@ public final class EvalRun {
         if (model.hasTokenizer() && model.tokenizer().promptStart().length > 0) {
             // the digest leaves it out
             all += Arrays.toString(model.tokenizer().promptStart());
+        }
+        if (spec.asking().thinking() != Thinking.AUTO) {
+            all += "\nthinking " + spec.asking().thinking().key();
         }
         return Sha256.of(all).substring(0, 16);
     }
@@ -324,6 +331,9 @@ public final class EvalRun {
         arguments.put("threads", Integer.toString(spec.device().threads()));
         arguments.put("limit", spec.limit() == EvalSpec.ALL ? "" : Long.toString(spec.limit()));
         arguments.put("prompt_mappers", String.join(",", spec.promptMappers()));
+        if (spec.asking().thinking() != Thinking.AUTO) {
+            arguments.put("thinking", spec.asking().thinking().key());
+        }
         return arguments;
     }
 }

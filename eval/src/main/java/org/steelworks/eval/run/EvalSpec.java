@@ -23,6 +23,7 @@ import org.steelworks.eval.task.reward.ExactMatch;
  *     text that the model was trained on; with their default parameters, in order; or null for those that the data name
  * @param device what it computes on
  * @param asking how exams are asked
+ * @param base replaces the base model of an adapter, or null
  */
 public record EvalSpec(
         Path model,
@@ -34,7 +35,8 @@ public record EvalSpec(
         int fewShot,
         List<String> promptMappers,
         ModelDevice device,
-        PromptOptions asking) {
+        PromptOptions asking,
+        Path base) {
     /** No limit. */
     public static final long ALL = Long.MAX_VALUE;
 
@@ -61,6 +63,21 @@ public record EvalSpec(
         }
     }
 
+    /** With the base model that an adapter names. */
+    public EvalSpec(
+            Path model,
+            Path tokenizer,
+            List<EvalTask> tasks,
+            Path data,
+            Path out,
+            long limit,
+            int fewShot,
+            List<String> promptMappers,
+            ModelDevice device,
+            PromptOptions asking) {
+        this(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking, null);
+    }
+
     /** All samples, no examples, prompts as the data want them, one thread of the processor, the model's own tokenizer. */
     public static EvalSpec of(Path model, List<EvalTask> tasks, Path data, Path out) {
         return new EvalSpec(model, null, tasks, data, out, ALL, 0, null, ModelDevice.cpu(1), PromptOptions.USUAL);
@@ -73,22 +90,22 @@ public record EvalSpec(
     }
 
     public EvalSpec withModel(Path other) {
-        return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking);
+        return new EvalSpec(other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, asking, base);
     }
 
     public EvalSpec withLimit(long samples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, asking);
+        return new EvalSpec(model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, asking, base);
     }
 
     public EvalSpec withFewShot(int examples) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, asking);
+        return new EvalSpec(model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, asking, base);
     }
 
     public EvalSpec withAsking(PromptOptions other) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, other);
+        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, other, base);
     }
 
     public EvalSpec withPromptMappers(List<String> names) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, names, device, asking);
+        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, names, device, asking, base);
     }
 }

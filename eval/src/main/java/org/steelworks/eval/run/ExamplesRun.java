@@ -19,6 +19,7 @@ import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.InvalidTaskData;
 import org.steelworks.eval.source.OwnExamples;
 import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
@@ -47,22 +48,21 @@ final class ExamplesRun implements TaskRun {
         ChatPrompt chat = model.chat();
         for (OwnExamples.Question question : data.questions()) {
             List<ChatMessage> messages = question.messages().stream()
-                    .map(message -> new ChatMessage(message.role(), mappers.map(message.content()), message.calls()))
+                    .map(message -> message.withContent(mappers.map(message.content())))
                     .toList();
-            int[] ids;
+            WrittenAnswer.Question prompt;
             try {
-                ids = chat.ids(messages);
+                prompt = WrittenAnswer.Question.of(chat, messages, 0);
             } catch (IllegalArgumentException e) {
                 throw new InvalidTaskData(question.where() + ": " + e.getMessage() + "; fix or remove the row", e);
             }
-            if (ids.length >= model.spec().maxPositions()) {
-                throw new InvalidTaskData(question.where() + ": its prompt has " + ids.length
+            if (prompt.ids().length >= model.spec().maxPositions()) {
+                throw new InvalidTaskData(question.where() + ": its prompt has " + prompt.ids().length
                         + " tokens, which leaves no room for an answer in the "
                         + model.spec().maxPositions()
                         + " that the model " + model.name() + " accepts; shorten or remove the row");
             }
-            prompts.add(
-                    new WrittenAnswer.Question(messages.get(messages.size() - 1).text(), 0, ids));
+            prompts.add(prompt);
         }
     }
 
@@ -93,10 +93,11 @@ final class ExamplesRun implements TaskRun {
         ObjectNode doc = JsonNodeFactory.instance.objectNode();
         doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
-        int tokens = isExact() ? 2 * model.tokenizer().encodeLiterally(target).length + SPARE_TOKENS : TOKENS;
+        String expected = key.isContainerNode() ? target : FinalAnswer.of(target);
+        int tokens = isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : TOKENS;
         new WrittenAnswer(model, tokens).write(prompts.get((int) sample), line, cancelled);
-        String answer = WrittenAnswer.response(line);
-        double value = reward.of(question.row(), answer);
+        String answer = WrittenAnswer.answer(line);
+        double value = reward.of(question.row(), isExact() ? answer : WrittenAnswer.response(line));
         WrittenAnswer.verdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }

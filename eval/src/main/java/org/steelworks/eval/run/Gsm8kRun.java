@@ -51,7 +51,7 @@ final class Gsm8kRun {
 
     /** @param line with problem and answer; it is given the verdict */
     static void judge(ObjectNode line) {
-        String response = WrittenAnswer.response(line);
+        String response = WrittenAnswer.answer(line);
         String last = NumberAnswer.last(response).orElse("");
         boolean right =
                 NumberAnswer.same(response, line.path("doc").path("answer").asText());

@@ -86,7 +86,7 @@ final class HumanEvalRun {
                     doc.path("entry_point").asText(),
                     doc.path("canonical_solution").asText(),
                     doc.path("test").asText());
-            Found code = CodeAnswer.of(WrittenAnswer.response(line), problem.function());
+            Found code = CodeAnswer.of(WrittenAnswer.answer(line), problem.function());
             found.add(code);
             programs.add(problem.program(code.answer()));
         }

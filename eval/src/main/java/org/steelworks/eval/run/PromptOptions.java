@@ -1,6 +1,7 @@
 package org.steelworks.eval.run;
 
 import java.util.Optional;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.source.ExamFolder;
 import org.steelworks.eval.task.ChoiceExam;
 import org.steelworks.eval.task.LetterTask;
@@ -18,6 +19,7 @@ import org.steelworks.eval.task.reward.ExampleReward;
  * @param style whose questions; those of lm-eval are always asked by letters
  * @param split part of the exams' data to ask; empty for that which is usually asked
  * @param reward scores the answers to the user's own examples; whoever made it closes it
+ * @param thinking applies to every prompt that is a chat
  */
 public record PromptOptions(
         boolean chat,
@@ -26,7 +28,8 @@ public record PromptOptions(
         boolean partial,
         Style style,
         String split,
-        ExampleReward reward) {
+        ExampleReward reward,
+        Thinking thinking) {
     /** CMMLU by letters, no reasoning, all subjects. */
     public static final PromptOptions USUAL = new PromptOptions(false, false, false);
 
@@ -44,7 +47,7 @@ public record PromptOptions(
 
     /** With exact match for the user's own examples. */
     public PromptOptions(boolean chat, boolean letters, boolean reasoned, boolean partial, Style style, String split) {
-        this(chat, letters, reasoned, partial, style, split, new ExactMatch());
+        this(chat, letters, reasoned, partial, style, split, new ExactMatch(), Thinking.AUTO);
     }
 
     /** The usual questions of Steel-LLM's evaluation. */

@@ -7,22 +7,28 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import org.steelworks.eval.inference.AnswerBudget;
+import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.LeastCut;
-import org.steelworks.gpu.generate.Completion;
+import org.steelworks.eval.task.answer.FinalAnswer;
+import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
 
 /** Questions that a model answers in a chat, in its own words, with the most likely token each time. */
 final class WrittenAnswer {
     private static final String ACCURACY = "acc";
     private static final String NO_ANSWER = "no_answer";
     static final String CUT_OFF = "cut_off";
+    private static final String STARTS_IN_REASONING = "starts_in_reasoning";
 
     private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
     /** Share of the model's longest sequence that a question leaves free, at least. */
@@ -31,8 +37,15 @@ final class WrittenAnswer {
     /**
      * @param text what the user says
      * @param cut characters that its beginning lacks, because the model reads no more
+     * @param opensReasoning whether the prompt ends inside a reasoning block
      */
-    record Question(String text, int cut, int[] ids) {
+    record Question(String text, int cut, int[] ids, boolean opensReasoning) {
+        static Question of(ChatPrompt chat, List<ChatMessage> messages, int cut) {
+            ChatRequest request = new ChatRequest(messages);
+            return new Question(
+                    messages.get(messages.size() - 1).text(), cut, chat.ids(request), chat.opensReasoning(request));
+        }
+
         /** For the settings of a task: what a model was asked, to the last token. */
         ArrayNode promptIds() {
             return SampleLine.ids(ids);
@@ -43,7 +56,7 @@ final class WrittenAnswer {
     private final TextGenerator generator;
     private final int tokens;
 
-    /** @param tokens of an answer at most */
+    /** @param tokens of an answer at most, without its reasoning */
     WrittenAnswer(LanguageModel model, int tokens) {
         this.model = model;
         this.generator = new TextGenerator(model);
@@ -77,7 +90,7 @@ final class WrittenAnswer {
 
     private Question question(String core, int cut, UnaryOperator<String> asked) throws IOException {
         String text = asked.apply(core.substring(core.offsetByCodePoints(0, cut)));
-        return new Question(text, cut, generator.prompt(conversation(model, text)));
+        return Question.of(model.chat(), conversation(model, text), cut);
     }
 
     /** A model that was fine-tuned here is asked with the system message of its training, any other with Steel-LLM's. */
@@ -88,14 +101,29 @@ final class WrittenAnswer {
 
     /** Writes an answer, and what it is and was made of into a line. */
     void write(Question question, ObjectNode line, BooleanSupplier cancelled) throws IOException {
-        TextGenerator.Settings settings = new TextGenerator.Settings(tokens, Sampling.GREEDY, generator.chatStops());
-        TextGenerator.Written written = generator.write(question.ids, settings, piece -> {}, cancelled);
+        Set<Integer> stops = generator.chatStops();
+        // A KV cache may be allocated in advance, so room for reasoning is added only once reasoning has started.
+        AnswerBudget budget = new AnswerBudget(model.tokenizer(), question.opensReasoning, 0, tokens);
+        int[] ids = generate(question, budget, stops, cancelled);
+        if (budget.hasReasoning()) {
+            budget = new AnswerBudget(
+                    model.tokenizer(), question.opensReasoning, AnswerBudget.MAX_REASONING_TOKENS, tokens);
+            ids = generate(question, budget, stops, cancelled);
+        }
         ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
         arguments.put("arg_0", question.text);
-        arguments.putObject("arg_1").put("max_gen_toks", tokens).put("do_sample", false);
-        line.putArray("resps").addArray().add(written.text());
+        arguments.putObject("arg_1").put("max_gen_toks", budget.total()).put("do_sample", false);
+        line.putArray("resps").addArray().add(generator.text(ids));
+        if (question.opensReasoning) {
+            line.put(STARTS_IN_REASONING, true);
+        }
         line.put("question_cut", question.cut);
-        line.put(CUT_OFF, written.end() == Completion.End.STOP_TOKEN ? 0.0 : 1.0);
+        line.put(CUT_OFF, ids.length > 0 && stops.contains(ids[ids.length - 1]) ? 0.0 : 1.0);
+    }
+
+    private int[] generate(Question question, AnswerBudget budget, Set<Integer> stops, BooleanSupplier cancelled) {
+        Generator.Request request = new Generator.Request(budget.total(), Sampling.GREEDY, stops);
+        return model.generate(question.ids, request, budget, cancelled).ids();
     }
 
     /**
@@ -133,6 +161,12 @@ final class WrittenAnswer {
     /** What the model wrote, from a line that {@link #write} made. */
     static String response(ObjectNode line) {
         return line.path("resps").path(0).path(0).asText();
+    }
+
+    /** The response without its reasoning. */
+    static String answer(ObjectNode line) {
+        return FinalAnswer.of(FinalAnswer.withOpeningTag(
+                response(line), line.path(STARTS_IN_REASONING).asBoolean()));
     }
 
     static TaskScore score(String name, String alias, List<ObjectNode> lines, long available, int fewShot) {

@@ -17,6 +17,8 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.core.spec.Thinking;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
@@ -32,8 +34,9 @@ final class ModelRegistry implements AutoCloseable {
      * A model's place.
      *
      * @param tokenizer null for the one that lies with the model
+     * @param base replaces the base model of an adapter, or null
      */
-    record Place(String name, Path path, Path tokenizer) {}
+    record Place(String name, Path path, Path tokenizer, Path base) {}
 
     /**
      * How models are used.
@@ -181,7 +184,8 @@ final class ModelRegistry implements AutoCloseable {
         try {
             shelf.step = newestStep(place);
             long[] need = new long[1];
-            ServedModel model = ServedModel.load(place.path, place.tokenizer, settings.device, this::limits, size -> {
+            ModelChoice choice = new ModelChoice(place.path, place.tokenizer, place.base, Thinking.AUTO);
+            ServedModel model = ServedModel.load(choice, settings.device, this::limits, size -> {
                 need[0] = size.weightBytes() - size.shared().bytes() + textBytes(limits(size));
                 makeRoom(place.name, need[0], size.shared());
             });

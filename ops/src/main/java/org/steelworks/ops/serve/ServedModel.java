@@ -1,7 +1,6 @@
 package org.steelworks.ops.serve;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +14,7 @@ import java.util.stream.IntStream;
 import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
@@ -69,13 +69,12 @@ final class ServedModel implements AutoCloseable {
      * @param room as {@link LanguageModel#load} takes it
      */
     static ServedModel load(
-            Path path,
-            Path tokenizer,
+            ModelChoice choice,
             ModelDevice device,
             Function<ModelSize, SharedGenerator.Limits> limits,
             Consumer<ModelSize> room)
             throws IOException {
-        LanguageModel model = LanguageModel.load(path, tokenizer, device, room);
+        LanguageModel model = LanguageModel.load(choice, device, room);
         try {
             model.tokenizer();
             SharedGenerator.Limits chosen = limits.apply(model.size());
@@ -84,7 +83,7 @@ final class ServedModel implements AutoCloseable {
                 return new ServedModel(
                         model,
                         generator,
-                        GenerationDefaults.of(path),
+                        GenerationDefaults.of(choice.path(), choice.base()),
                         CacheRule.context(model.size(), chosen.memory()));
             } catch (IOException | RuntimeException e) {
                 generator.close();

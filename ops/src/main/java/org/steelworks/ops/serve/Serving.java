@@ -1,5 +1,7 @@
 package org.steelworks.ops.serve;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -11,6 +13,7 @@ import javax.net.ssl.SSLContext;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.node.http.HttpSettings;
 
 /** A running server with its models. */
@@ -26,6 +29,7 @@ public final class Serving implements AutoCloseable {
      * @param slots texts that a model computes at once
      * @param waiting texts that may wait for a model
      * @param allowedHosts names besides localhost that the {@code Host} header may have on a loopback address
+     * @param base replaces the base model of every adapter, or null
      */
     public record Options(
             List<String> models,
@@ -39,7 +43,8 @@ public final class Serving implements AutoCloseable {
             int slots,
             int waiting,
             List<String> allowedHosts,
-            ReasoningOutput reasoning) {
+            ReasoningOutput reasoning,
+            Path base) {
         /** Without further host names, and with inline reasoning. */
         public Options(
                 List<String> models,
@@ -64,7 +69,8 @@ public final class Serving implements AutoCloseable {
                     slots,
                     waiting,
                     List.of(),
-                    ReasoningOutput.INLINE);
+                    ReasoningOutput.INLINE,
+                    null);
         }
     }
 
@@ -91,7 +97,7 @@ public final class Serving implements AutoCloseable {
                     + " and --api-key-file; or serve 127.0.0.1");
         }
         ModelRegistry shelf = new ModelRegistry(
-                places(options.models, options.tokenizer),
+                places(options.models, options.tokenizer, options.base),
                 new ModelRegistry.Settings(options.device, options.memory, options.slots, options.waiting));
         ActorSystem<Void> system = null;
         try {
@@ -120,7 +126,7 @@ public final class Serving implements AutoCloseable {
     }
 
     /** Names are the last parts of paths where none are given. */
-    static List<ModelRegistry.Place> places(List<String> models, Path tokenizer) {
+    static List<ModelRegistry.Place> places(List<String> models, Path tokenizer, Path base) {
         List<ModelRegistry.Place> places = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String model : models) {
@@ -133,9 +139,21 @@ public final class Serving implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "two models are called " + name + ": give one another name, as in OTHER=" + path);
             }
-            places.add(new ModelRegistry.Place(name, path, tokenizer));
+            places.add(new ModelRegistry.Place(name, path, tokenizer, base != null && isAdapter(path) ? base : null));
+        }
+        if (base != null && places.stream().allMatch(place -> place.base() == null)) {
+            throw new IllegalArgumentException(
+                    "none of the models is a LoRA adapter, so there is no base model to replace: omit --base");
         }
         return places;
+    }
+
+    private static boolean isAdapter(Path model) {
+        try {
+            return ModelFolder.isAdapter(model);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
     }
 
     /** Such as {@code http://127.0.0.1:8000}. */

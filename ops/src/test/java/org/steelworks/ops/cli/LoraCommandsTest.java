@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +115,46 @@ class LoraCommandsTest {
     }
 
     @Test
+    void anAdapterOfAQuantizedBaseRunsOnAnotherBase() throws IOException {
+        Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
+        String expected = generate(adapter).out();
+        Path quantized = Files.createDirectory(folder.resolve("base-4bit"));
+        Files.writeString(
+                quantized.resolve("config.json"),
+                Files.readString(base.resolve("config.json"))
+                        .replaceFirst("\\{", "{\"quantization_config\": {\"load_in_4bit\": true},"));
+        configure(adapter, "{\"base_model_name_or_path\": \"../base-4bit\"}");
+
+        assertThat(refusal(adapter)).contains("adapter " + adapter, "quantization_config", "--base");
+        assertThat(generate(adapter, "--base", base).out())
+                .isEqualTo(expected)
+                .isNotEqualTo(generate(base).out());
+        configure(adapter, "{\"base_model_name_or_path\": null}");
+        assertThat(generate(adapter, "--base", base).out()).isEqualTo(expected);
+        CliRun.of("export", adapter, "--base", base, "--out", folder.resolve("merged"));
+        assertThat(generate(folder.resolve("merged")).out()).isEqualTo(expected);
+        assertThat(generate(base, "--base", base).err()).contains("is not a LoRA adapter");
+        assertThat(generate(adapter, "--base", adapter).err()).contains("is not a model folder");
+    }
+
+    @Test
+    void aChosenBaseMayHaveMovedOrHaveOtherWeights() throws IOException {
+        Path run = TinyLora.writeRun(folder.resolve("run"), base, 1);
+        String expected = generate(run).out();
+        Path other = folder.resolve("other");
+        CliRun.of("export", run, "--out", other);
+        Path moved = Files.move(base, folder.resolve("moved"));
+
+        CliRun same = generate(run, "--base", moved);
+        CliRun changed = generate(run, "--base", other);
+
+        assertThat(same.out()).isEqualTo(expected);
+        assertThat(same.err()).doesNotContain("other weights");
+        assertThat(changed.out()).isNotEmpty().isNotEqualTo(expected);
+        assertThat(changed.err()).contains("was trained on other weights");
+    }
+
+    @Test
     void aLoraRunIsMergedIntoTheBaseOfTheNextRun() throws IOException {
         Path first = TinyLora.writeRun(folder.resolve("first"), base, 1);
         Path pretraining = Files.writeString(
@@ -207,6 +248,14 @@ class LoraCommandsTest {
     private static void configure(Path adapter, String keys) throws IOException {
         File file = adapter.resolve(PeftConfig.FILE).toFile();
         JSON.writeValue(file, ((ObjectNode) JSON.readTree(file)).setAll((ObjectNode) JSON.readTree(keys)));
+    }
+
+    private static CliRun generate(Path model, Object... options) {
+        return CliRun.of(Stream.concat(
+                        Stream.of(
+                                "generate", "--model", model, "--prompt=a", "--max-new-tokens=6", "--greedy", "--json"),
+                        Stream.of(options))
+                .toArray());
     }
 
     private static String refusal(Path model) {

@@ -58,7 +58,8 @@ class ClientRequestsTest {
                 4,
                 16,
                 List.of("Host.Docker.Internal"),
-                ReasoningOutput.INLINE));
+                ReasoningOutput.INLINE,
+                null));
     }
 
     @AfterAll

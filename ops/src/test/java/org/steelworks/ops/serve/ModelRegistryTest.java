@@ -20,9 +20,9 @@ class ModelRegistryTest {
     void adaptersOfOneBaseNeedItsMemoryOnce() throws IOException {
         Path base = TinyModel.write(folder.resolve("base"));
         List<ModelRegistry.Place> places = List.of(
-                new ModelRegistry.Place("base", base, null),
-                new ModelRegistry.Place("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null),
-                new ModelRegistry.Place("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null));
+                new ModelRegistry.Place("base", base, null, null),
+                new ModelRegistry.Place("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null, null),
+                new ModelRegistry.Place("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
         long memory = 0;
         try (ModelRegistry roomy =
                 new ModelRegistry(places, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {

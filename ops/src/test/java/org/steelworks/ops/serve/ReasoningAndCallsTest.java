@@ -134,7 +134,8 @@ class ReasoningAndCallsTest {
                 1,
                 16,
                 List.of(),
-                output));
+                output,
+                null));
     }
 
     @AfterAll

@@ -7,9 +7,13 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.PythonText;
 
-/** Compares texts, apart from white space around them. A reference that is a JSON object or list, and not a text, is compared as JSON. */
+/**
+ * Compares texts, apart from white space around them and the reference's reasoning.
+ * A reference that is a JSON object or list, and not a text, is compared as JSON.
+ */
 public record ExactMatch() implements ExampleReward {
     private static final ObjectReader JSON = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -24,7 +28,8 @@ public record ExactMatch() implements ExampleReward {
     @Override
     public String problem(ObjectNode row) {
         JsonNode key = row.path("answer");
-        return key.isContainerNode() || (!key.isNull() && !key.asText().isBlank())
+        return key.isContainerNode()
+                        || (!key.isNull() && !FinalAnswer.of(key.asText()).isBlank())
                 ? ""
                 : "it has no answer to compare with; add a field answer, or remove the row";
     }
@@ -33,7 +38,7 @@ public record ExactMatch() implements ExampleReward {
     public double of(ObjectNode row, String answer) {
         JsonNode key = row.path("answer");
         if (!key.isContainerNode()) {
-            return PythonText.strip(key.asText()).equals(PythonText.strip(answer)) ? 1 : 0;
+            return PythonText.strip(FinalAnswer.of(key.asText())).equals(PythonText.strip(answer)) ? 1 : 0;
         }
         try {
             return key.equals(JSON.readTree(answer)) ? 1 : 0;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
@@ -28,6 +29,9 @@ public final class HubArguments {
     public static final String MODEL =
             "Model folder, checkpoint, run folder, RUN@STEP or Hugging Face Hub name (owner/name[@revision]).";
     public static final String TOKENIZER = "Tokenizer folder or Hugging Face Hub name.";
+
+    /** The option that replaces the base model of an adapter, which is then not downloaded. */
+    public static final String BASE = "--base";
 
     /** Marks an argument that names a whole model. */
     public static final class Model implements ITypeConverter<Path> {
@@ -83,9 +87,15 @@ public final class HubArguments {
         Path folder = name.isEmpty()
                 ? StepArguments.local(command, given)
                 : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
-        if (PeftConfig.isIn(folder)) {
+        ArgSpec otherBase = command.findOption(BASE);
+        if (PeftConfig.isIn(folder) && (otherBase == null || otherBase.getValue() == null)) {
             try {
                 PeftConfig.read(folder).baseOnHub().ifPresent(base -> fetch(command, base, part));
+            } catch (CommandFailure e) {
+                throw new CommandFailure(
+                        e.exitCode(),
+                        AdaptedModel.unusableBase(given.toString(), e.getMessage(), PeftConfig.OTHER_BASE),
+                        e);
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
             }

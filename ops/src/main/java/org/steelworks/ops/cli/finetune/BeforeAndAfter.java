@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.ops.cli.console.DisplayWidth;
 import org.steelworks.ops.jobs.curves.StepMetricsJson;
 
@@ -66,10 +67,10 @@ record BeforeAndAfter(
                     questions.get(before.answers().get(i).question());
             lines.add("Prompt:     " + shown(prompt(question)));
             if (!question.answer().isEmpty()) {
-                lines.add("  expected: " + shown(question.answer()));
+                lines.add("  expected: " + shownAnswer(question.answer()));
             }
-            lines.add("  before:   " + shown(before.answers().get(i).text()));
-            lines.add("  after:    " + shown(after.answers().get(i).text()));
+            lines.add("  before:   " + shownAnswer(before.answers().get(i).text()));
+            lines.add("  after:    " + shownAnswer(after.answers().get(i).text()));
             lines.add("");
         }
         lines.add(row("Held-out data", "before", "after"));
@@ -107,6 +108,12 @@ record BeforeAndAfter(
 
     private static String prompt(ExampleSplit.Question question) {
         return question.prompt().get(question.prompt().size() - 1).text();
+    }
+
+    /** Reasoning would fill the line, so only summary.json has it. */
+    private static String shownAnswer(String text) {
+        String answer = FinalAnswer.of(text);
+        return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : shown(answer);
     }
 
     private static String shown(String text) {

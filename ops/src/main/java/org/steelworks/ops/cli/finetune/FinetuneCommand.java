@@ -24,6 +24,7 @@ import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ClusterOptions;
@@ -31,6 +32,7 @@ import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.model.ExportCommand;
+import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.LocalTraining;
@@ -54,6 +56,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String THINKING = "data.thinking=";
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
 
     @Spec
@@ -114,6 +117,9 @@ public final class FinetuneCommand implements Callable<Integer> {
     private boolean resume;
 
     @Mixin
+    private ThinkingOption thinking;
+
+    @Mixin
     private LocalTraining training;
 
     /** Its options are passed on to {@code steel submit}. */
@@ -149,6 +155,14 @@ public final class FinetuneCommand implements Callable<Integer> {
         Optional.ofNullable(answer).ifPresent(column -> columns.put(FieldRole.ANSWER, column));
         boolean onHub = HubName.unlessLocal(model.toString(), Path.of("")).isPresent();
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
+        List<String> settings = new ArrayList<>(sets);
+        if (thinking.chosen() != Thinking.AUTO) {
+            if (sets.stream().anyMatch(set -> set.startsWith(THINKING))) {
+                throw new IllegalArgumentException(
+                        "--thinking and --set data.thinking are the same setting: give one of them");
+            }
+            settings.add(THINKING + thinking.chosen().key());
+        }
         return new Request(
                 (onHub ? model : absolute(model)).toString(),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
@@ -156,7 +170,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 rewardWords(),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
-                sets);
+                settings);
     }
 
     /** Files are named by absolute paths, because the recipe is in another folder. */

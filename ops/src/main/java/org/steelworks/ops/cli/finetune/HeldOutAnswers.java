@@ -4,28 +4,34 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.inference.AnswerBudget;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 
 /**
  * A model's greedy answers to held-out questions.
  *
  * @param scored whether the expected answers are short enough for exact matches to mean something
- * @param maxTokens of an answer
+ * @param maxTokens of an answer, without its reasoning
  */
 record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** Answers that are shown, and generated even if the time is up. */
@@ -35,11 +41,15 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     private static final int SHORT_TOKENS = 64;
     private static final int REWARDED_TOKENS = 256;
 
+    /** A model may reason for this long even if the expected answers have no reasoning. */
+    private static final int MIN_REASONING_TOKENS = 512;
+
     /** Room for the end token, and to see that an answer is too long. */
     private static final int SPARE_TOKENS = 8;
 
     /**
      * @param question its index among the held-out questions
+     * @param text with its reasoning, including an opening tag that the prompt wrote
      * @param probability that the model gives the whole answer
      */
     record Answer(int question, String text, int tokens, double probability) {}
@@ -51,7 +61,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         try (LanguageModel model = load(path, run)) {
             List<Integer> lengths = new ArrayList<>();
             for (ExampleSplit.Question question : questions) {
-                lengths.add(model.tokenizer().encodeLiterally(question.answer()).length);
+                lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer())).length);
             }
             Collections.sort(lengths);
             boolean scored =
@@ -83,13 +93,17 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         }
     }
 
-    /** Answers that equal the expected one, apart from white space around them. */
+    /** Answers that equal the expected one, apart from reasoning and white space around them. */
     long exact(List<ExampleSplit.Question> questions) {
         return answers.stream()
-                .filter(answer -> answer.text()
-                        .strip()
-                        .equals(questions.get(answer.question()).answer().strip()))
+                .filter(answer ->
+                        matches(answer.text(), questions.get(answer.question()).answer()))
                 .count();
+    }
+
+    private static boolean matches(String output, String expected) {
+        String answer = FinalAnswer.of(output).strip();
+        return !answer.isEmpty() && answer.equals(FinalAnswer.of(expected).strip());
     }
 
     /** The median probability of the answers, or 0 if there are none. */
@@ -103,7 +117,10 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     }
 
     private static LanguageModel load(Path path, RunSpec run) throws IOException {
-        return LanguageModel.load(path, null, ModelDevice.cpu(run.cluster().threadsPerWorker()));
+        Thinking thinking = run.kind().tunes() ? run.examples().thinking() : Thinking.AUTO;
+        return LanguageModel.load(
+                new ModelChoice(path, null, null, thinking),
+                ModelDevice.cpu(run.cluster().threadsPerWorker()));
     }
 
     private static boolean fits(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
@@ -132,16 +149,25 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             throws IOException, InterruptedException {
         TextGenerator texts = new TextGenerator(model);
         Set<Integer> stops = kind == RunKind.PRETRAIN ? texts.usualStops() : texts.chatStops();
-        Generator.Request request = new Generator.Request(maxTokens, Sampling.GREEDY, stops, 0, -1);
+        IntSummaryStatistics expected = reasoningLengths(model, questions);
+        int reasoningTokens = (int)
+                Math.min(AnswerBudget.MAX_REASONING_TOKENS, Math.max(MIN_REASONING_TOKENS, 2L * expected.getMax()));
+        Generator.Request request = new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stops, 0, -1);
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
         try (SharedGenerator generator = model.share(new SharedGenerator.Limits(BATCH, BATCH, Long.MAX_VALUE, 0))) {
             while (answers.size() < asked.size()
-                    && (answers.isEmpty() || (System.nanoTime() - startNs) / 1e9 < seconds)) {
+                    && (answers.isEmpty()
+                            || (System.nanoTime() - startNs) / 1e9 * growth(answers, expected) < seconds)) {
                 int end = Math.min(asked.size(), answers.size() + (answers.isEmpty() ? SHOWN : BATCH));
                 List<Collected> batch = new ArrayList<>();
                 for (int question : asked.subList(answers.size(), end)) {
-                    Collected one = new Collected();
+                    boolean inside = kind != RunKind.PRETRAIN
+                            && model.chat()
+                                    .opensReasoning(new ChatRequest(
+                                            questions.get(question).prompt()));
+                    Collected one = new Collected(
+                            inside, new AnswerBudget(model.tokenizer(), inside, reasoningTokens, maxTokens));
                     batch.add(one);
                     generator.begin(prompt(model, kind, questions.get(question)), request, one, () -> false);
                 }
@@ -149,7 +175,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                     int[] ids = one.await();
                     answers.add(new Answer(
                             asked.get(answers.size()),
-                            model.tokenizer().decode(ids, true),
+                            FinalAnswer.withOpeningTag(texts.text(ids), one.startsInside),
                             ids.length,
                             Math.exp(one.logProb)));
                 }
@@ -162,17 +188,45 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         return answers;
     }
 
+    /** The tokens of reasoning in the expected answers. */
+    private static IntSummaryStatistics reasoningLengths(LanguageModel model, List<ExampleSplit.Question> questions)
+            throws IOException {
+        IntSummaryStatistics lengths = new IntSummaryStatistics();
+        for (ExampleSplit.Question question : questions) {
+            String text = question.answer();
+            String reasoning =
+                    text.substring(0, text.length() - FinalAnswer.of(text).length());
+            lengths.accept(model.tokenizer().encodeLiterally(reasoning).length);
+        }
+        return lengths;
+    }
+
+    /** How many times longer the same questions will take once the model has learnt the data's reasoning. */
+    private static double growth(List<Answer> answers, IntSummaryStatistics reasoning) {
+        return Math.max(
+                1,
+                reasoning.getAverage()
+                        / answers.stream().mapToInt(Answer::tokens).average().orElseThrow());
+    }
+
     private static final class Collected implements WritingListener {
         private final IntStream.Builder ids = IntStream.builder();
         private final CountDownLatch ended = new CountDownLatch(1);
+        private final boolean startsInside;
+        private final AnswerBudget budget;
         private double logProb;
         private RuntimeException failure;
+
+        Collected(boolean startsInside, AnswerBudget budget) {
+            this.startsInside = startsInside;
+            this.budget = budget;
+        }
 
         @Override
         public boolean onToken(Completion.Token token) {
             ids.add(token.id());
             logProb += token.alternatives().orElseThrow().logProb();
-            return true;
+            return budget.onToken(token);
         }
 
         @Override

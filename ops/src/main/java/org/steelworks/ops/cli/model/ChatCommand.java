@@ -6,12 +6,14 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,6 +70,12 @@ public final class ChatCommand implements Callable<Integer> {
     private SamplingOptions sampling;
 
     @Mixin
+    private BaseOption base;
+
+    @Mixin
+    private ThinkingOption thinking;
+
+    @Mixin
     private InferenceOptions device;
 
     private final AtomicBoolean interrupted = new AtomicBoolean();
@@ -75,12 +83,13 @@ public final class ChatCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Conversation conversation = new Conversation(system);
-        try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen());
+        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.chosen());
+        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen());
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             loaded.notes().forEach(err()::println);
             TextGenerator generator = new TextGenerator(loaded);
             TextGenerator.Settings settings =
-                    new TextGenerator.Settings(maxNewTokens, sampling.of(model), generator.chatStops());
+                    new TextGenerator.Settings(maxNewTokens, sampling.of(model, base.folder()), generator.chatStops());
             if (input.watched()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
@@ -170,7 +179,7 @@ public final class ChatCommand implements Callable<Integer> {
         }
         out.println();
         out.flush();
-        conversation.assistant(said.toString());
+        conversation.assistant(said.toString(), loaded.chat().opensReasoning(new ChatRequest(conversation.messages())));
         if (!note.isEmpty()) {
             err().println(note);
         }

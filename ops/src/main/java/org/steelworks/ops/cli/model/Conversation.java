@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.Reasoning;
 
 /** What was said in a chat, oldest first. */
 final class Conversation {
@@ -48,8 +50,15 @@ final class Conversation {
         turns.add(new ChatMessage("user", text));
     }
 
-    void assistant(String text) {
-        turns.add(new ChatMessage(ASSISTANT, text));
+    /**
+     * Adds an output with both tags around its reasoning. Templates need them to tell earlier reasoning from answers.
+     *
+     * @param startsInside whether the prompt has opened the reasoning block
+     */
+    void assistant(String output, boolean startsInside) {
+        String text = FinalAnswer.withOpeningTag(output, startsInside);
+        boolean cutOff = text.stripLeading().startsWith(Reasoning.OPEN) && !text.contains(Reasoning.CLOSE);
+        turns.add(new ChatMessage(ASSISTANT, cutOff ? text + "\n" + Reasoning.CLOSE : text));
     }
 
     /** Takes back what was said last. */

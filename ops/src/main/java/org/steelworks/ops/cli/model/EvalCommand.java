@@ -151,6 +151,12 @@ public final class EvalCommand implements Callable<Integer> {
     private String checkpoints = NEWEST;
 
     @Mixin
+    private BaseOption base;
+
+    @Mixin
+    private ThinkingOption thinking;
+
+    @Mixin
     private InferenceOptions device;
 
     @Option(names = "--json", description = "Print scores as JSON.")
@@ -190,7 +196,8 @@ public final class EvalCommand implements Callable<Integer> {
                 fewShot,
                 List.of("none").equals(promptMappers) ? List.of() : promptMappers,
                 device.chosen(),
-                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split, scorer));
+                new PromptOptions(chat, letters, reasoned, partial, Style.of(style), split, scorer, thinking.chosen()),
+                base.folder());
         switch (checkpoints) {
             case NEWEST -> evaluate(wanted, "");
             case "all" ->

@@ -25,6 +25,7 @@ import org.steelworks.ops.jobs.export.GgufFiles;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunTokenizer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -96,6 +97,9 @@ public final class ExportCommand implements Callable<Integer> {
                     "Write only the adapter of a LoRA run, in PEFT's format. Without this, it is merged into the model.")
     private boolean adapter;
 
+    @Mixin
+    private BaseOption base;
+
     @Override
     public Integer call() throws IOException {
         if (format.equals("gguf")) {
@@ -105,7 +109,7 @@ public final class ExportCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
         }
-        try (ModelFolder model = ModelFolder.open(checkpoint)) {
+        try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path words = tokenizer(model);
             String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
@@ -142,7 +146,7 @@ public final class ExportCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
         }
         PrintWriter err = spec.commandLine().getErr();
-        try (ModelFolder model = ModelFolder.open(checkpoint)) {
+        try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
             model.notes().forEach(err::println);
             Path words = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;

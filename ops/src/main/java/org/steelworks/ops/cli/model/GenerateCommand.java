@@ -15,7 +15,9 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Sampling;
@@ -98,6 +100,12 @@ public final class GenerateCommand implements Callable<Integer> {
     private SamplingOptions sampling;
 
     @Mixin
+    private BaseOption base;
+
+    @Mixin
+    private ThinkingOption thinking;
+
+    @Mixin
     private InferenceOptions device;
 
     @Option(names = "--json", description = "Print JSON with the token IDs and the text.")
@@ -109,9 +117,15 @@ public final class GenerateCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--chat and --system need --prompt; --ids are used unchanged");
         }
-        Sampling chosen = sampling.of(model);
+        if (!chat && thinking.chosen() != Thinking.AUTO) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--thinking is a setting of the chat template: use it with --chat and --prompt");
+        }
+        Sampling chosen = sampling.of(model, base.folder());
         List<int[]> prompts = prompt.ids == null ? List.of() : PromptIds.read(prompt.ids);
-        try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen())) {
+        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.chosen());
+        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
             loaded.notes().forEach(spec.commandLine().getErr()::println);
             TextGenerator generator = new TextGenerator(loaded);
             Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStops() : generator.usualStops();

@@ -17,7 +17,9 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -101,6 +103,9 @@ public final class SampleCommand implements Callable<Integer> {
     private SamplingOptions sampling;
 
     @Mixin
+    private BaseOption base;
+
+    @Mixin
     private InferenceOptions device;
 
     @Override
@@ -128,9 +133,10 @@ public final class SampleCommand implements Callable<Integer> {
                 false,
                 false);
         List<String> rows = SamplePrompts.read(prompts, judged);
-        Sampling chosen = sampling.of(model);
+        Sampling chosen = sampling.of(model, base.folder());
         keepSettings(chosen);
-        try (LanguageModel loaded = LanguageModel.load(model, tokenizer, device.chosen())) {
+        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), Thinking.AUTO);
+        try (LanguageModel loaded = LanguageModel.load(choice, device.chosen())) {
             loaded.notes().forEach(spec.commandLine().getErr()::println);
             new AnswerSampler(
                             loaded,
@@ -146,7 +152,7 @@ public final class SampleCommand implements Callable<Integer> {
         if (tokenizer != null) {
             return tokenizer;
         }
-        try (ModelFolder folder = ModelFolder.open(model)) {
+        try (ModelFolder folder = ModelFolder.open(model, base.folder())) {
             return folder.tokenizer().orElse(model);
         }
     }
@@ -155,6 +161,9 @@ public final class SampleCommand implements Callable<Integer> {
     private void keepSettings(Sampling chosen) throws IOException {
         ObjectNode asked = JsonNodeFactory.instance.objectNode();
         asked.put("model", model.toAbsolutePath().normalize().toString());
+        if (base.folder() != null) {
+            asked.put("base", base.folder().toAbsolutePath().normalize().toString());
+        }
         asked.put("prompts", prompts.toAbsolutePath().normalize().toString());
         asked.put("completions", completions).put("max_new_tokens", maxNewTokens);
         asked.put("reward", command.isEmpty() ? reward : String.join(" ", command));

@@ -48,7 +48,8 @@ final class SamplingOptions {
     @Option(names = "--seed", paramLabel = "N", description = "Random seed for sampling (default: ${DEFAULT-VALUE}).")
     private long seed;
 
-    Sampling of(Path model) throws IOException {
+    /** @param base replaces the base model of an adapter, or null */
+    Sampling of(Path model, Path base) throws IOException {
         if (greedy && (temperature != null || topK != null || topP != null || minP != null)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
@@ -64,6 +65,6 @@ final class SamplingOptions {
                 Optional.ofNullable(topP),
                 Optional.ofNullable(minP),
                 Optional.ofNullable(repetitionPenalty));
-        return GenerationDefaults.of(model).sampling(wish, seed, Adjustments.NONE);
+        return GenerationDefaults.of(model, base).sampling(wish, seed, Adjustments.NONE);
     }
 }

@@ -127,6 +127,9 @@ public final class ServeCommand implements Callable<Integer> {
     private ReasoningOutput reasoning = ReasoningOutput.INLINE;
 
     @Mixin
+    private BaseOption base;
+
+    @Mixin
     private InferenceOptions device;
 
     @Override
@@ -159,7 +162,8 @@ public final class ServeCommand implements Callable<Integer> {
                 slots,
                 waiting,
                 allowedHosts,
-                reasoning);
+                reasoning,
+                base.folder());
         CompletableFuture<Integer> end = EndSignals.first();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();

@@ -22,6 +22,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
@@ -161,7 +162,8 @@ public final class EvalMain {
                         wanted.partial(),
                         Style.of(wanted.style()),
                         wanted.split().equals(EvaluationSpec.USUAL) ? "" : wanted.split(),
-                        EvalRewards.named(wanted.reward())));
+                        EvalRewards.named(wanted.reward()),
+                        Thinking.AUTO));
     }
 
     /** A line for this process. */

@@ -61,6 +61,7 @@ public final class ExportDetails {
         // a run records its licence, but a PEFT folder and a checkpoint outside its run only lead to their base
         if (model.source() instanceof AdaptedModel adapted
                 && (PeftConfig.isIn(path)
+                        || adapted.hasOtherBase()
                         || FolderRecipe.recorded(RunFolder.of(path)).isEmpty())) {
             ModelLicence adapter = ModelLicence.read(path);
             found = RunLicence.find(adapted.base().folder(), model.spec(), false)

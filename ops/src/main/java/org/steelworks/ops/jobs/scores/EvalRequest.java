@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.scores;
 
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
@@ -25,6 +26,8 @@ final class EvalRequest {
         flag(text, " --chat", asking.chat());
         flag(text, " --letters", asking.letters());
         flag(text, " --reasoned", asking.reasoned());
+        flag(text, " --thinking " + asking.thinking().key(), asking.thinking() != Thinking.AUTO);
+        flag(text, " --base " + spec.base(), spec.base() != null);
         flag(text, " --style " + asking.style().key(), asking.style() != Style.ORIGINAL);
         flag(text, " --split " + asking.split(), !asking.split().isEmpty());
         flag(text, " --reward " + asking.reward().name(), task == EvalTask.EXAMPLES);

@@ -85,7 +85,7 @@ class ChatCommandTest {
         Conversation conversation = new Conversation("s");
         for (int i = 0; i < 3; i++) {
             conversation.user("q" + i);
-            conversation.assistant("a" + i);
+            conversation.assistant("a" + i, false);
         }
         conversation.user("q3");
 

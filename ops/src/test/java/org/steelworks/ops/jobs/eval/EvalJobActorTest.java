@@ -27,6 +27,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
@@ -208,7 +209,14 @@ class EvalJobActorTest {
         EvalRun.run(
                 EvalSpec.of(temp.resolve("model"), tasks, temp.resolve("own"), temp.resolve("alone"))
                         .withAsking(new PromptOptions(
-                                false, false, false, false, Style.ORIGINAL, "", EvalRewards.named("gsm8k"))),
+                                false,
+                                false,
+                                false,
+                                false,
+                                Style.ORIGINAL,
+                                "",
+                                EvalRewards.named("gsm8k"),
+                                Thinking.AUTO)),
                 (task, done, total) -> {});
         kit.spawn(EvalHost.create(2, temp.resolve("node-1")), DispatcherSelector.blocking());
 

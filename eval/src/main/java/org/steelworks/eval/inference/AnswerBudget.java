@@ -1,0 +1,51 @@
+package org.steelworks.eval.inference;
+
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** Limits the reasoning and the answer of one output separately, so that reasoning does not use up the answer's tokens. */
+public final class AnswerBudget implements Generator.TokenListener {
+    /** Greedy reasoning can repeat itself until the context is full, so scoring stops it here. */
+    public static final int MAX_REASONING_TOKENS = 8192;
+
+    private final StringBuilder text = new StringBuilder();
+    private final TextStream stream;
+    private final int reasoningTokens;
+    private final int answerTokens;
+    private boolean opened;
+    private boolean closed;
+    private int used;
+
+    /** @param startsInside whether the prompt has opened the reasoning block */
+    public AnswerBudget(Tokenizer tokenizer, boolean startsInside, int reasoningTokens, int answerTokens) {
+        this.stream = new TextStream(tokenizer, text::append);
+        this.opened = startsInside;
+        this.reasoningTokens = reasoningTokens;
+        this.answerTokens = answerTokens;
+    }
+
+    @Override
+    public boolean onToken(Completion.Token token) {
+        int searched = text.length() - Reasoning.CLOSE.length();
+        stream.onToken(token);
+        used++;
+        opened = opened || text.toString().stripLeading().startsWith(Reasoning.OPEN);
+        if (opened && !closed && text.indexOf(Reasoning.CLOSE, searched) >= 0) {
+            closed = true;
+            used = 0;
+        }
+        return used < (opened && !closed ? reasoningTokens : answerTokens);
+    }
+
+    /** The most tokens that the output can have. */
+    public int total() {
+        return reasoningTokens + answerTokens;
+    }
+
+    /** Whether the output so far has a reasoning block. */
+    public boolean hasReasoning() {
+        return opened;
+    }
+}
