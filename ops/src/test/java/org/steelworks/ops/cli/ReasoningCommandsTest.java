@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ReasoningCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String OUTPUT = TinyReasoner.REASONING + "</think>\ny";
+    private static final String OUTPUT = TinyReasoner.REASONING + "</think>\n\nok";
 
     @TempDir
     private Path folder;
@@ -27,7 +27,7 @@ class ReasoningCommandsTest {
         Path model = TinyReasoner.write(folder.resolve("model"), opens, special);
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
-                "question,answer\n1?,y\n2?,<think>Hm.</think> y\n3?,Hm.</think>y\n4?,<think>y</think>n\n");
+                "question,answer\n1?,ok\n2?,<think>Hm.</think> ok\n3?,Hm.</think>ok\n4?,<think>ok</think>n\n");
 
         List<JsonNode> samples = eval(model, "examples", data);
 
@@ -37,17 +37,17 @@ class ReasoningCommandsTest {
                         .get(0)
                         .at("/resps/0/0")
                         .asText())
-                .isEqualTo("y");
+                .isEqualTo("ok");
     }
 
     @Test
     void shouldShowTheReasoningToRewardsButNotToBenchmarks() throws IOException {
         Path model = TinyReasoner.write(folder.resolve("model"), true, false);
         Path data = Files.createDirectory(folder.resolve("data"));
-        Files.writeString(data.resolve("test.jsonl"), "{\"question\": \"4+5?\", \"answer\": \"#### 9\"}\n");
+        Files.writeString(data.resolve("test.jsonl"), "{\"question\": \"35+5?\", \"answer\": \"#### 40\"}\n");
         Path reward = Files.writeString(
                 folder.resolve("reward.sh"),
-                "#!/bin/sh\nwhile read -r line; do case $line in *ABC*) echo 1;; *) echo 0;; esac; done\n");
+                "#!/bin/sh\nwhile read -r line; do case $line in *'(40)'*) echo 1;; *) echo 0;; esac; done\n");
         assertThat(reward.toFile().setExecutable(true)).isTrue();
 
         assertThat(eval(model, "gsm8k", data).get(0).path("no_answer").asInt()).isOne();
@@ -68,9 +68,9 @@ class ReasoningCommandsTest {
                 .isEqualTo(OUTPUT + "\n");
         assertThat(CliRun.of("generate", "--model", model, "--chat", "--prompt=1?", "--thinking=off")
                         .out())
-                .isEqualTo("y\n");
+                .isEqualTo("ok\n");
         assertThat(CliRun.withInput("1?\n", "chat", model, "--thinking=off").out())
-                .isEqualTo("y\n");
+                .isEqualTo("ok\n");
         assertThat(CliRun.withInput("1?\n", "chat", plain, "--thinking=on").err())
                 .contains("omit --thinking");
         assertThat(CliRun.of("generate", "--model", model, "--prompt=1?", "--thinking=off")
@@ -86,7 +86,7 @@ class ReasoningCommandsTest {
         CliRun.withInput("1?\n/save " + saved + "\n", "chat", model, "--max-new-tokens", 3);
 
         assertThat(JSON.readTree(saved.toFile()).at("/messages/1/content").asText())
-                .isEqualTo("<think>\nABC\n</think>");
+                .isEqualTo("<think>\n(1)(2)(3)\n</think>");
     }
 
     private List<JsonNode> eval(Path model, String task, Path data, Object... options) throws IOException {

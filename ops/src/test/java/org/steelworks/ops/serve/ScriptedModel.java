@@ -20,9 +20,9 @@ import org.steelworks.ops.cli.TinyModel;
  * Writes a Llama model that gives the same answer to every prompt. Its layer is zero, so each token depends only on the one
  * before: the embedding holds a token's place in the answer, and the output layer maps that place to the next token.
  */
-final class ScriptedModel {
+public final class ScriptedModel {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int WIDTH = 32;
+    private static final int WIDTH = 64;
     private static final int END = 261;
     private static final int FIRST_PIECE = END + 1;
 
@@ -34,7 +34,8 @@ final class ScriptedModel {
      * @param special the pieces that are special tokens
      * @param pieces the tokens of the answer, which must all differ and have several characters
      */
-    static Path write(Path folder, String template, Set<String> special, List<String> pieces) throws IOException {
+    public static Path write(Path folder, String template, Set<String> special, List<String> pieces)
+            throws IOException {
         TinyModel.write(folder);
         Path file = folder.resolve("tokenizer_config.json");
         ObjectNode tokenizer = ((ObjectNode) JSON.readTree(file.toFile())).put("chat_template", template);

@@ -17,7 +17,7 @@ import org.steelworks.text.chat.ChatMessage;
 
 class HeldOutAnswersTest {
     @ParameterizedTest
-    @CsvSource({"false, auto, <think>", "true, on, <think>", "true, off, y"})
+    @CsvSource({"false, auto, <think>", "true, on, <think>", "true, off, ok"})
     void shouldMatchAnswersWithoutTheirReasoning(boolean opens, String thinking, String start, @TempDir Path folder)
             throws Exception {
         Path model = TinyReasoner.write(folder.resolve("model"), opens, false);
@@ -27,7 +27,7 @@ class HeldOutAnswersTest {
                 .read(recipe, "recipe", folder, Overrides.none())
                 .spec();
         String reasoning = "<think>" + "Hm. ".repeat(40) + "</think>\n\n";
-        List<ExampleSplit.Question> questions = Stream.of("y", reasoning + "y", reasoning + "n")
+        List<ExampleSplit.Question> questions = Stream.of("ok", reasoning + "ok", reasoning + "n")
                 .map(answer -> new ExampleSplit.Question(List.of(new ChatMessage("user", "1?")), answer))
                 .toList();
 
