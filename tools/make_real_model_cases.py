@@ -53,13 +53,13 @@ class Model:
         return -functional.cross_entropy(self.network(tokens[None]).logits[0, :-1], tokens[1:], reduction="none")
 
     def answer_log_probs(self, messages: Messages) -> torch.Tensor:
-        """Log-probabilities of the assistant's tokens, with the end token and the newline that close each answer."""
+        """Log-probabilities of the assistant's tokens, through the end token of each answer."""
         ids = self.tokenizer.apply_chat_template(messages)
         learnt: list[int] = []
         for turn, message in enumerate(messages):
             if message["role"] == "assistant":
                 start = len(self.tokenizer.apply_chat_template(messages[:turn], add_generation_prompt=True))
-                learnt += range(start - 1, len(self.tokenizer.apply_chat_template(messages[: turn + 1])) - 1)
+                learnt += range(start - 1, len(self.tokenizer.apply_chat_template(messages[: turn + 1])) - 2)
         return self.log_probs(ids)[learnt]
 
     def step(self, loss: torch.Tensor) -> Json:

@@ -118,7 +118,7 @@ public record OwnExamples(List<Question> questions, long available) {
         int last = messages.size() - 1;
         ObjectNode fields = row.deepCopy();
         fields.put("prompt", messages.get(last - 1).text())
-                .put("answer", messages.get(last).text());
+                .put("answer", messages.get(last).withInlineReasoning().text());
         return new Example.Prompt(talk.with(messages.subList(0, last)), ExampleFormat.PREFERENCE, fields, false);
     }
 }

@@ -26,7 +26,6 @@ import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.OwnTemplate;
-import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.InvalidTokenizer;
@@ -179,7 +178,7 @@ class ChatPromptTest {
 
         assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
                 .isEqualTo(OwnTemplate.of(qwen, Map.of())
-                        .write(new Talk(request.messages(), request.tools(), Talk.Form.ROLES), true)
+                        .write(request, true, OwnTemplate.ANY_DAY)
                         .toString());
     }
 

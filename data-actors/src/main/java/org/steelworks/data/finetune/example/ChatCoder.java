@@ -1,20 +1,50 @@
 package org.steelworks.data.finetune.example;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
+import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.Use;
+import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.Talk;
 
 /** Conversations as token ids, in a model's chat format. Safe for any thread. */
 interface ChatCoder {
-    /** All of a conversation; each answer that follows a question is a target, with its end. */
-    List<CodedTurn> turns(Talk talk);
+    /**
+     * The result of encoding.
+     *
+     * @param samples one, unless the conversation had to be split
+     * @param writes tests whether a part of the conversation, given by its use and its text, is in a sample
+     */
+    record Coded(List<List<CodedTurn>> samples, BiPredicate<Use, String> writes) {
+        /** The tokens of the longest sample. */
+        int length() {
+            return samples.stream().mapToInt(CodedTurn::length).max().orElse(0);
+        }
+    }
 
-    /** A conversation up to where the assistant begins to speak. */
-    int[] prompt(Talk talk);
+    /**
+     * Encodes a conversation that ends with an answer.
+     *
+     * @param trained for each answer that follows a question, whether it has a loss; further flags are ignored
+     * @param whole whether the result must be one sample, even if the template rewrites earlier turns
+     * @param limit after a sample with more tokens, only the last sample is encoded
+     */
+    Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit);
 
-    /** Tests whether a part of the conversation, given by its use and its text, is in the result. A template may omit some. */
-    default BiPredicate<Use, String> writes(Talk talk) {
-        return (use, text) -> true;
+    /** Encodes a conversation up to where the assistant starts to answer, as one sample without a target. */
+    Coded prompt(Talk talk);
+
+    /** The indexes of the answers that follow a question. */
+    static List<Integer> answers(List<ChatMessage> messages) {
+        List<Integer> answers = new ArrayList<>();
+        boolean isAsked = false;
+        for (int index = 0; index < messages.size(); index++) {
+            isAsked |= ExampleReader.isQuestion(messages.get(index));
+            if (isAsked && ExampleReader.isAnswer(messages.get(index))) {
+                answers.add(index);
+            }
+        }
+        return answers;
     }
 }

@@ -8,11 +8,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatMlRule;
+import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.OwnTemplate;
-import org.steelworks.text.chat.SpelledTokens;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -37,19 +38,23 @@ final class ChatCoders {
         ChatTemplateText text = request.template();
         try {
             OwnTemplate own = OwnTemplate.of(text.text(), text.tokens());
-            Optional<ChatTemplate> known = ChatMlRule.decide(own);
+            Optional<ChatTemplate> known =
+                    name.startsWith(ExamplesSpec.QWEN) ? ChatMlRule.decide(own) : Optional.empty();
             if (known.isEmpty()) {
-                return own(tokenizer, text, own, takesTokens);
+                return own(tokenizer, text, own, takesTokens, false);
             }
             ChatCoder pieces = chatMl(tokenizer, name, known.get(), takesTokens);
             // SentencePiece tokenizers put a space before each piece that is encoded alone
             int[] whole = tokenizer.encode(known.get().render(TRIED.messages()));
-            return name.equals("qwen-2024") || Arrays.equals(CodedTurn.joined(pieces.turns(TRIED)), whole)
+            List<CodedTurn> turns = pieces.conversation(TRIED, List.of(true), false, Integer.MAX_VALUE)
+                    .samples()
+                    .get(0);
+            return name.equals("qwen-2024") || Arrays.equals(CodedTurn.joined(turns), whole)
                     ? pieces
-                    : own(tokenizer, text, own, takesTokens);
+                    : own(tokenizer, text, own, takesTokens, true);
         } catch (UnknownConstruct e) {
             throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
-                    + ", which is not known; set data.template to qwen");
+                    + ", which is not known; set data.template to plain");
         }
     }
 
@@ -67,31 +72,32 @@ final class ChatCoders {
                 !name.equals("qwen-2024"));
     }
 
-    private static ChatCoder own(Tokenizer tokenizer, ChatTemplateText text, OwnTemplate own, boolean takesTokens)
+    private static ChatCoder own(
+            Tokenizer tokenizer, ChatTemplateText text, OwnTemplate own, boolean takesTokens, boolean isQwen)
             throws InvalidTokenizer {
-        SpelledTokens special = new SpelledTokens(tokenizer.special().byText().keySet());
+        ChatRenderer renderer = new ChatRenderer(own, tokenizer);
         try {
-            Matcher spelled = SPECIAL.matcher(own.write(TRIED, true).toString());
+            Matcher spelled = SPECIAL.matcher(
+                    own.write(TRIED.messages(), true, OwnTemplate.ANY_DAY).toString());
             while (spelled.find()) {
                 require(tokenizer, spelled.group(), text.where());
             }
         } catch (RefusedConversation e) {
             throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
-                    + e.getMessage() + "); set data.template to qwen");
+                    + e.getMessage() + "); set data.template to plain");
         }
-        if (special.first(own.behindAnswer()).isEmpty()) {
+        if (renderer.endToken().isEmpty()) {
             throw new InvalidTokenizer(text.where()
                     + ": this chat template writes no special token after an answer, so no model could learn to end"
-                    + " one; set data.template to qwen");
+                    + " one; set data.template to plain");
         }
-        return new TemplateCoder(tokenizer, own, special, takesTokens);
+        return new TemplateCoder(tokenizer, renderer, takesTokens, isQwen);
     }
 
     private static void require(Tokenizer tokenizer, String token, String user) throws InvalidTokenizer {
         if (tokenizer.encode(token).length != 1) {
             throw new InvalidTokenizer(tokenizer + " has no token " + token + ", which " + user
-                    + " needs; name a tokenizer that has it with model.tokenizer, or set data.template to one that"
-                    + " fits this tokenizer");
+                    + " needs; name a tokenizer that has it with model.tokenizer, or set data.template to plain");
         }
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.data.finetune.example;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.finetune.row.ExampleReader;
+import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.Talk;
@@ -36,7 +37,7 @@ final class ChatMlCoder implements ChatCoder {
     }
 
     @Override
-    public List<CodedTurn> turns(Talk talk) {
+    public Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit) {
         List<CodedTurn> turns = new ArrayList<>();
         TokenList source = new TokenList();
         boolean isAsked = false;
@@ -51,7 +52,7 @@ final class ChatMlCoder implements ChatCoder {
             if (learnsNewline) {
                 target.add(newline);
             }
-            turns.add(new CodedTurn(asked, target.take()));
+            turns.add(new CodedTurn(asked, target.take(), trained.get(turns.size())));
             if (!learnsNewline) {
                 source.add(newline);
             }
@@ -60,14 +61,18 @@ final class ChatMlCoder implements ChatCoder {
         if (rest.length > 0) {
             turns.add(new CodedTurn(rest, new int[0]));
         }
-        return turns;
+        return coded(turns);
+    }
+
+    private static Coded coded(List<CodedTurn> turns) {
+        return new Coded(List.of(turns), (use, text) -> use != Use.CALL_ID && use != Use.TOOL_NAME);
     }
 
     @Override
-    public int[] prompt(Talk talk) {
+    public Coded prompt(Talk talk) {
         TokenList ids = new TokenList();
         withSystem(talk).forEach(message -> read(ids, message));
-        return ids.add(start).add(speaker).take();
+        return coded(List.of(new CodedTurn(ids.add(start).add(speaker).take(), new int[0])));
     }
 
     private void read(TokenList ids, ChatMessage message) {
@@ -76,6 +81,6 @@ final class ChatMlCoder implements ChatCoder {
     }
 
     private List<ChatMessage> withSystem(Talk talk) {
-        return new ChatTemplate(system).withSystem(talk.messages(), talk.tools());
+        return new ChatTemplate(system).withSystem(talk.withInlineReasoning().messages(), talk.tools());
     }
 }

@@ -20,6 +20,14 @@ record CodedTurn(int[] source, int[] target, boolean trained) {
         return ids.take();
     }
 
+    static int length(List<CodedTurn> turns) {
+        int length = 0;
+        for (CodedTurn turn : turns) {
+            length += turn.length();
+        }
+        return length;
+    }
+
     int length() {
         return source.length + target.length;
     }

@@ -37,7 +37,12 @@ final class ConversationSink implements RowSink {
 
     @Override
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
-        int[] tokens = example.rows().get(0);
+        for (List<int[]> sample : example.samples()) {
+            add(sample.get(0), source);
+        }
+    }
+
+    private void add(int[] tokens, SourceFile.Source source) throws IOException {
         examples++;
         learnt += ExampleCoder.learnt(tokens);
         if (packer == null) {

@@ -11,6 +11,17 @@ import java.util.List;
 final class CutRule {
     private CutRule() {}
 
+    /** The samples of one conversation that fit, followed by what fits of the next one. */
+    static List<List<CodedTurn>> samples(List<List<CodedTurn>> samples, int length, boolean lastFirst) {
+        long fitting = samples.stream()
+                .takeWhile(turns -> CodedTurn.length(turns) <= length)
+                .count();
+        return samples.stream()
+                .limit(fitting + 1)
+                .map(turns -> cut(turns, length, lastFirst))
+                .toList();
+    }
+
     /**
      * The turns that fit.
      *

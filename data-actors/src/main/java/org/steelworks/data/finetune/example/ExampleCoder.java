@@ -5,22 +5,26 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec.Learn;
 import org.steelworks.core.spec.ExamplesSpec.TooLong;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.example.ChatCoder.Coded;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldUse;
+import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.data.finetune.row.Use;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.WrongTurn;
+import org.steelworks.text.chat.sample.UnlearnableAnswer;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.Tokenizer;
@@ -31,6 +35,8 @@ final class ExampleCoder {
     static final int MAX_ROW_BYTES = 1 << 14;
 
     static final String UNREADABLE_KEY = "answer key that the reward cannot read";
+
+    static final String UNLEARNABLE = "answer that cannot be derived from the chat template";
 
     private final RowReader reader;
     private final Tokenizer tokenizer;
@@ -47,9 +53,9 @@ final class ExampleCoder {
             return new Outcome.LeftOut(line.number(), example.format(), cause, length, uses);
         }
 
-        Outcome used(List<int[]> rows, String fields, int length, List<Outcome.Note> notes) {
+        Outcome used(List<List<int[]>> samples, String fields, int length, List<Outcome.Note> notes) {
             return new Outcome.Used(
-                    line.number(), example.format(), rows, fields, question(example.talk()), length, notes, uses);
+                    line.number(), example.format(), samples, fields, question(example.talk()), length, notes, uses);
         }
     }
 
@@ -69,7 +75,16 @@ final class ExampleCoder {
 
     Outcome outcome(RawLine line) {
         try {
-            return reader.read(line, (example, value) -> outcome(new Row(line, example, value.uses(writes(example)))));
+            return reader.read(line, (example, value) -> outcome(line, example, value));
+        } catch (UnlearnableAnswer e) {
+            return new Outcome.SetAside(
+                    line.number(),
+                    UNLEARNABLE,
+                    "",
+                    "the chat template does not show what the model must generate, because " + e.getMessage()
+                            + "; correct the template, or set data.template to plain",
+                    "",
+                    RecordParser.excerpt(line));
         } catch (RefusedConversation | UnknownConstruct e) {
             return new Outcome.SetAside(
                     line.number(),
@@ -81,50 +96,77 @@ final class ExampleCoder {
         }
     }
 
-    private BiPredicate<Use, String> writes(Example example) {
-        BiPredicate<Use, String> written = example instanceof Example.Pair pair
-                ? chat.writes(with(pair.talk(), pair.chosen())).or(chat.writes(with(pair.talk(), pair.rejected())))
-                : chat.writes(example.talk());
-        return (use, text) -> use == Use.LOSS ? learn != Learn.ALL : written.test(use, text);
+    private Outcome outcome(RawLine line, Example example, RowValue value) {
+        Function<BiPredicate<Use, String>, Row> row = writes -> new Row(
+                line,
+                example,
+                value.uses((use, text) -> use == Use.LOSS ? learn != Learn.ALL : writes.test(use, text)));
+        if (example.undesirable()) {
+            return row.apply((use, text) -> true).leftOut(Outcome.Cause.UNDESIRABLE, 0);
+        }
+        if (example instanceof Example.Answers answered) {
+            List<Boolean> trained = answered.trained();
+            if (learn == Learn.LAST_ANSWER ? !trained.get(trained.size() - 1) : !trained.contains(true)) {
+                return row.apply((use, text) -> true).leftOut(Outcome.Cause.NOT_FLAGGED, 0);
+            }
+            Coded coded = encode(answered.talk(), trained);
+            return conversation(row.apply(coded.writes()), answered, coded);
+        }
+        if (example instanceof Example.Pair pair) {
+            Coded chosen = lastAnswer(with(pair.talk(), pair.chosen()));
+            Coded rejected = lastAnswer(with(pair.talk(), pair.rejected()));
+            BiPredicate<Use, String> writes = (use, text) -> use == Use.CALL_ID
+                    ? chosen.writes().or(rejected.writes()).test(use, text)
+                    : chosen.writes().and(rejected.writes()).test(use, text);
+            return pair(row.apply(writes), pair, List.of(side(chosen), side(rejected)));
+        }
+        Coded coded = chat.prompt(example.talk());
+        return prompt(
+                row.apply(coded.writes()),
+                (Example.Prompt) example,
+                CodedTurn.joined(coded.samples().get(0)));
     }
 
-    private Outcome outcome(Row row) {
-        if (row.example().undesirable()) {
-            return row.leftOut(Outcome.Cause.UNDESIRABLE, 0);
-        }
-        if (row.example() instanceof Example.Answers conversation) {
-            return conversation(row, conversation);
-        }
-        return row.example() instanceof Example.Pair pair
-                ? pair(row, pair)
-                : prompt(row, (Example.Prompt) row.example());
+    private Coded encode(Talk talk, List<Boolean> trained) {
+        return learn == Learn.LAST_ANSWER
+                ? lastAnswer(talk)
+                : chat.conversation(talk, trained, learn == Learn.ALL, longest);
     }
 
-    private Outcome conversation(Row row, Example.Answers example) {
-        Talk talk = example.talk();
-        List<Boolean> trained = example.trained();
-        boolean lastOnly = learn == Learn.LAST_ANSWER;
-        if (lastOnly ? !trained.get(trained.size() - 1) : !trained.contains(true)) {
-            return row.leftOut(Outcome.Cause.NOT_FLAGGED, 0);
+    private Coded lastAnswer(Talk talk) {
+        List<Boolean> trained = new ArrayList<>(
+                Collections.nCopies(ChatCoder.answers(talk.messages()).size(), false));
+        if (trained.isEmpty()) {
+            throw new RefusedConversation("no question comes before the answer");
         }
-        List<CodedTurn> turns = flagged(chat.turns(talk), trained);
-        int length = length(turns);
+        trained.set(trained.size() - 1, true);
+        return chat.conversation(talk, trained, true, longest);
+    }
+
+    private Outcome conversation(Row row, Example.Answers example, Coded coded) {
+        List<List<CodedTurn>> samples = coded.samples();
+        int length = coded.length();
         List<Outcome.Note> notes = notes(example);
         if (length > longest) {
-            if (tooLong == TooLong.LLAMA_FACTORY) {
-                turns = CutRule.cut(turns, longest, lastOnly);
-            } else {
-                turns = tooLong == TooLong.CUT ? cut(example, lastOnly) : List.of();
-            }
+            samples = switch (tooLong) {
+                case DROP -> List.of();
+                case CUT -> cut(example);
+                case LLAMA_FACTORY -> CutRule.samples(samples, longest, learn == Learn.LAST_ANSWER);
+            };
             notes.add(Outcome.Note.CUT);
         }
-        if (turns.isEmpty()) {
+        if (samples.isEmpty()) {
             return row.leftOut(Outcome.Cause.TOO_LONG, length);
         }
-        int[] tokens = marked(turns);
-        return learnt(tokens) == 0
-                ? row.leftOut(Outcome.Cause.NOTHING_LEARNT, length)
-                : row.used(List.of(tokens), null, length, notes);
+        List<List<int[]>> rows = samples.stream()
+                .map(this::markedTurns)
+                .filter(tokens -> learnt(tokens) > 0)
+                .map(tokens -> List.of(tokens))
+                .toList();
+        if (rows.size() > 1) {
+            notes.add(Outcome.Note.SPLIT);
+        }
+        return rows.isEmpty() ? row.leftOut(Outcome.Cause.NOTHING_LEARNT, length) : row.used(rows, null, length, notes);
     }
 
     private static List<Outcome.Note> notes(Example.Answers example) {
@@ -141,62 +183,24 @@ final class ExampleCoder {
         return notes;
     }
 
-    /** No turns if the example cannot be made to fit. */
-    private List<CodedTurn> cut(Example.Answers example, boolean lastOnly) {
+    /** No samples if the example cannot be made to fit. */
+    private List<List<CodedTurn>> cut(Example.Answers example) {
         Talk talk = example.talk();
-        TextCut cut = new TextCut(tokenizer, longest, messages -> length(chat.turns(talk.with(messages))));
-        return (lastOnly ? cut.keepingEnd(talk.messages()) : cut.keepingStart(talk.messages()))
-                .map(messages -> {
-                    List<CodedTurn> turns = chat.turns(talk.with(messages));
-                    // the last answer is flagged for training, and no other has a loss
-                    return lastOnly
-                            ? turns
-                            : flagged(
-                                    turns,
-                                    example.trained().stream()
-                                            .limit(targets(turns))
-                                            .toList());
-                })
+        Function<List<ChatMessage>, Coded> encoder = messages -> encode(talk.with(messages), example.trained());
+        TextCut cut = new TextCut(
+                tokenizer, longest, messages -> encoder.apply(messages).length());
+        return (learn == Learn.LAST_ANSWER ? cut.keepingEnd(talk.messages()) : cut.keepingStart(talk.messages()))
+                .map(encoder)
+                .map(Coded::samples)
                 .orElse(List.of());
     }
 
-    /** @param trained one for each answer that follows a question */
-    private static List<CodedTurn> flagged(List<CodedTurn> turns, List<Boolean> trained) {
-        if (!trained.contains(false)) {
-            return turns;
-        }
-        if (targets(turns) != trained.size()) {
-            throw new RefusedConversation("it omits or joins answers, so their loss flags cannot be applied");
-        }
-        Iterator<Boolean> flags = trained.iterator();
-        return turns.stream()
-                .map(turn ->
-                        turn.target().length == 0 ? turn : new CodedTurn(turn.source(), turn.target(), flags.next()))
-                .toList();
-    }
-
-    private static int targets(List<CodedTurn> turns) {
-        return (int) turns.stream().filter(turn -> turn.target().length > 0).count();
-    }
-
-    private static int length(List<CodedTurn> turns) {
-        return turns.stream().mapToInt(CodedTurn::length).sum();
-    }
-
-    private int[] marked(List<CodedTurn> turns) {
-        int last = turns.size() - 1;
-        while (last > 0 && turns.get(last).target().length == 0) {
-            last--;
-        }
-        int[] tokens = new int[length(turns)];
+    private int[] markedTurns(List<CodedTurn> turns) {
+        int[] tokens = new int[CodedTurn.length(turns)];
         int at = 0;
-        for (int i = 0; i < turns.size(); i++) {
-            at = mark(tokens, at, turns.get(i).source(), learn == Learn.ALL);
-            at = mark(
-                    tokens,
-                    at,
-                    turns.get(i).target(),
-                    turns.get(i).trained() && (learn != Learn.LAST_ANSWER || i == last));
+        for (CodedTurn turn : turns) {
+            at = mark(tokens, at, turn.source(), learn == Learn.ALL);
+            at = mark(tokens, at, turn.target(), turn.trained());
         }
         return tokens;
     }
@@ -218,13 +222,16 @@ final class ExampleCoder {
         return learnt;
     }
 
-    private Outcome pair(Row row, Example.Pair pair) {
-        if (pair.chosen().text().equals(pair.rejected().text())) {
+    private Outcome pair(Row row, Example.Pair pair, List<CodedTurn> uncut) {
+        if (pair.chosen()
+                .withInlineReasoning()
+                .text()
+                .equals(pair.rejected().withInlineReasoning().text())) {
             return row.leftOut(Outcome.Cause.EQUAL_ANSWERS, 0);
         }
         List<ChatMessage> all =
                 with(with(pair.talk(), pair.chosen()), pair.rejected()).messages();
-        List<CodedTurn> sides = sides(pair.talk(), all);
+        List<CodedTurn> sides = uncut;
         int length = longer(sides);
         if (length > longest) {
             TextCut cut = new TextCut(tokenizer, longest, messages -> longer(sides(pair.talk(), messages)));
@@ -246,14 +253,19 @@ final class ExampleCoder {
         return Arrays.equals(better, worse)
                 ? row.leftOut(Outcome.Cause.EQUAL_ANSWERS, length)
                 : row.used(
-                        List.of(better, worse), null, length, length > longest ? List.of(Outcome.Note.CUT) : List.of());
+                        List.of(List.of(better, worse)),
+                        null,
+                        length,
+                        length > longest ? List.of(Outcome.Note.CUT) : List.of());
     }
 
     /** @param messages a prompt, the chosen answer and the rejected answer */
     private List<CodedTurn> sides(Talk talk, List<ChatMessage> messages) {
         int answers = messages.size() - 2;
         Talk prompt = talk.with(messages.subList(0, answers));
-        return List.of(answered(prompt, messages.get(answers)), answered(prompt, messages.get(answers + 1)));
+        return messages.subList(answers, answers + 2).stream()
+                .map(answer -> side(lastAnswer(with(prompt, answer))))
+                .toList();
     }
 
     private static int longer(List<CodedTurn> sides) {
@@ -267,11 +279,8 @@ final class ExampleCoder {
     }
 
     /** The whole conversation before the answer is read. */
-    private CodedTurn answered(Talk talk, ChatMessage answer) {
-        List<CodedTurn> turns = chat.turns(with(talk, answer));
-        if (targets(turns) == 0) {
-            throw new RefusedConversation("it omits the answer");
-        }
+    private static CodedTurn side(Coded answered) {
+        List<CodedTurn> turns = answered.samples().get(0);
         int last = turns.size() - 1;
         while (turns.get(last).target().length == 0) {
             last--;
@@ -290,7 +299,7 @@ final class ExampleCoder {
         return tokens;
     }
 
-    private Outcome prompt(Row row, Example.Prompt prompt) {
+    private Outcome prompt(Row row, Example.Prompt prompt, int[] tokens) {
         ObjectNode fields = prompt.fields();
         JsonNode key = fields.path("answer");
         if (needsAnswer
@@ -307,14 +316,14 @@ final class ExampleCoder {
             return new Outcome.SetAside(
                     row.line().number(), UNREADABLE_KEY, "answer", problem, "", RecordParser.excerpt(row.line()));
         }
-        int[] tokens = chat.prompt(prompt.talk());
+
         String json = answers.stored(fields).toString();
         if (tokens.length > longest) {
             return row.leftOut(Outcome.Cause.LONG_PROMPT, tokens.length);
         }
         return json.getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
                 ? row.leftOut(Outcome.Cause.LONG_ROW, tokens.length)
-                : row.used(List.of(tokens), json, tokens.length, List.of());
+                : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }
 
     /** Of its first question: who asks the same in another way or goes on in another way asks the same. */

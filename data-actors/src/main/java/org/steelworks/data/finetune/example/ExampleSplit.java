@@ -51,14 +51,17 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         static Question of(Example example) {
             List<ChatMessage> messages = example.talk().messages();
             if (example instanceof Example.Pair pair) {
-                return new Question(messages, pair.chosen().text());
+                return new Question(
+                        messages, pair.chosen().withInlineReasoning().text());
             }
             if (example instanceof Example.Prompt prompt) {
                 JsonNode answer = prompt.fields().path("answer");
                 return new Question(messages, answer.isContainerNode() ? answer.toString() : answer.asText(""));
             }
             int last = messages.size() - 1;
-            return new Question(messages.subList(0, last), messages.get(last).text());
+            return new Question(
+                    messages.subList(0, last),
+                    messages.get(last).withInlineReasoning().text());
         }
     }
 
@@ -174,8 +177,9 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private void add(Example example, RawLine line) throws IOException {
             Question question = Question.of(example);
             String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"));
-            String rejected =
-                    example instanceof Example.Pair pair ? pair.rejected().text() : "";
+            String rejected = example instanceof Example.Pair pair
+                    ? pair.rejected().withInlineReasoning().text()
+                    : "";
             // unlike QuestionHash, this tells apart rows that differ in letter case
             byte[] content = (String.join("\0", prompt, question.answer(), rejected) + context(example))
                     .getBytes(StandardCharsets.UTF_8);
@@ -186,7 +190,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
             for (ChatMessage message : example.talk().messages()) {
                 if (answers.size() < 2 && ExampleReader.isAnswer(message)) {
-                    answers.add(message.text().strip());
+                    answers.add(message.withInlineReasoning().text().strip());
                 }
             }
             if (answers.size() < 2) {

@@ -14,7 +14,7 @@ public final class ExampleView {
     private String fatal = "";
 
     /**
-     * An example.
+     * A sample. A conversation that was split has several with the same line.
      *
      * @param isTrain whether it is learnt from, not only measured
      * @param line its number in the file
@@ -51,7 +51,9 @@ public final class ExampleView {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
                 boolean isTrain = !QuestionHash.isHeldOut(example.question(), heldOut);
-                viewer.example(new Shown(isTrain, file.path(), example.line(), example.rows(), example.fields()));
+                for (List<int[]> rows : example.samples()) {
+                    viewer.example(new Shown(isTrain, file.path(), example.line(), rows, example.fields()));
+                }
             } else if (outcome instanceof Outcome.SetAside row) {
                 String place = SetAsideFile.place(file, row);
                 firstBad = firstBad.isEmpty() ? place : firstBad;

@@ -18,7 +18,8 @@ sealed interface Outcome {
     /**
      * It is learnt from.
      *
-     * @param rows marked tokens: one row, or those of the chosen and the rejected answer
+     * @param samples one, unless a conversation was split. Each has marked tokens: one row, or the rows of the chosen and the
+     *     rejected answer
      * @param fields of a prompt, what its reward needs, as JSON; null for others
      * @param question equal for equal questions
      * @param length tokens before anything was cut
@@ -27,7 +28,7 @@ sealed interface Outcome {
     record Used(
             long line,
             ExampleFormat format,
-            List<int[]> rows,
+            List<List<int[]>> samples,
             String fields,
             long question,
             int length,
@@ -56,9 +57,9 @@ sealed interface Outcome {
             this(line, wrong.kind().words(), wrong.field(), wrong.getMessage(), wrong.expected(), excerpt);
         }
 
-        /** A wrong key makes the reward wrong for every answer: no such row is passed over. */
+        /** Whether the fault is in the run's reward or template, so that skipping such rows would hide it. */
         boolean isFatal() {
-            return cause.equals(ExampleCoder.UNREADABLE_KEY);
+            return cause.equals(ExampleCoder.UNREADABLE_KEY) || cause.equals(ExampleCoder.UNLEARNABLE);
         }
     }
 
@@ -86,6 +87,7 @@ sealed interface Outcome {
     /** What was done to an example that is used. */
     enum Note {
         CUT("cut to data.sequence_length"),
+        SPLIT("split into several samples, because later prompts do not repeat earlier turns exactly"),
         UNFLAGGED("has an answer that is flagged to have no loss"),
         UNASKED("begins with an answer, which is only read"),
         UNANSWERED("ends with a question, which is left out");

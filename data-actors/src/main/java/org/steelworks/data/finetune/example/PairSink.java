@@ -32,7 +32,7 @@ final class PairSink implements RowSink {
     @Override
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
-        example.rows().forEach(tokens -> learnt += ExampleCoder.learnt(tokens));
+        example.samples().get(0).forEach(tokens -> learnt += ExampleCoder.learnt(tokens));
     }
 
     @Override

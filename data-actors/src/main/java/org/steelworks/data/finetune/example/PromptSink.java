@@ -24,7 +24,7 @@ final class PromptSink implements RowSink {
     public void add(Outcome.Used example, SourceFile.Source source) throws IOException {
         spool.add(example, source);
         int bytes = example.fields().getBytes(StandardCharsets.UTF_8).length;
-        longest = Math.max(longest, PromptSample.length(example.rows().get(0).length, bytes));
+        longest = Math.max(longest, PromptSample.length(example.samples().get(0).get(0).length, bytes));
     }
 
     /** Numbers that the longest sample needs. */

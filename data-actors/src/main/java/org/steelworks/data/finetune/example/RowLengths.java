@@ -73,18 +73,19 @@ public final class RowLengths {
         try {
             stream.forEach(files, tally, (file, outcome) -> {
                 if (outcome instanceof Outcome.Used example) {
-                    if (train.size() + heldOut.size() == maxExamples) {
+                    if (train.size() + heldOut.size() >= maxExamples) {
                         throw new SampleFull();
                     }
-                    int length = example.rows().stream()
-                            .mapToInt(row -> row.length)
-                            .max()
-                            .orElseThrow();
                     boolean held = QuestionHash.isHeldOut(example.question(), heldOutShare);
-                    (held ? heldOut : train).add(length);
-                    if (example.rows().size() == 2) {
-                        (held ? sides.validation : sides.train)
-                                .addPair(example.rows().get(0), example.rows().get(1));
+                    for (List<int[]> rows : example.samples()) {
+                        (held ? heldOut : train)
+                                .add(rows.stream()
+                                        .mapToInt(row -> row.length)
+                                        .max()
+                                        .orElseThrow());
+                        if (rows.size() == 2) {
+                            (held ? sides.validation : sides.train).addPair(rows.get(0), rows.get(1));
+                        }
                     }
                 }
             });

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.steelworks.data.shard.SourceFile;
 
 /** Keeps what becomes of examples in a file until all of them are known to be sound. Not thread-safe. */
@@ -27,8 +28,9 @@ final class RowSpool implements AutoCloseable {
     }
 
     void add(Outcome.Used example, SourceFile.Source source) throws IOException {
-        out.writeInt(example.rows().size());
-        for (int[] row : example.rows()) {
+        List<int[]> rows = example.samples().get(0);
+        out.writeInt(rows.size());
+        for (int[] row : rows) {
             out.writeInt(row.length);
             for (int token : row) {
                 out.writeInt(token);

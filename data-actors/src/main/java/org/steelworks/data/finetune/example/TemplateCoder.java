@@ -6,126 +6,167 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
-import org.steelworks.data.finetune.row.ExampleReader;
+import org.steelworks.data.finetune.example.ChatCoder.Coded;
 import org.steelworks.data.finetune.row.Use;
-import org.steelworks.text.chat.OwnTemplate;
-import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.ChatRenderer;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.MessagePart;
 import org.steelworks.text.chat.Talk;
+import org.steelworks.text.chat.sample.PieceEncoder;
+import org.steelworks.text.chat.sample.PieceEncoder.Piece;
+import org.steelworks.text.chat.sample.SampleRule;
+import org.steelworks.text.chat.sample.TextCoverage;
+import org.steelworks.text.chat.sample.TextSample;
+import org.steelworks.text.chat.sample.TextSample.Span;
 import org.steelworks.text.chat.template.value.MarkedText;
+import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.Tokenizer;
 
-/**
- * The format of the chat template that lies with a model: the template itself says what is an answer in its text. The ids are
- * those of the whole text, as in transformers.
- */
+/** Encodes the samples that {@link SampleRule} derives from a chat template. Each target follows the exact ids of its prompt. */
 final class TemplateCoder implements ChatCoder {
-    private final Tokenizer tokenizer;
-    private final OwnTemplate template;
-    private final SpelledTokens special;
-    private final boolean takesTokens;
-    private final String before;
-    private final String behind;
+    private static final int[] NONE = {};
 
-    /** @param takesTokens whether a special token that a message spells is one */
-    TemplateCoder(Tokenizer tokenizer, OwnTemplate template, SpelledTokens special, boolean takesTokens) {
-        this.tokenizer = tokenizer;
-        this.template = template;
-        this.special = special;
-        this.takesTokens = takesTokens;
-        this.before = template.beforeAnswer();
-        this.behind = template.behindAnswer();
-    }
-
-    @Override
-    public List<CodedTurn> turns(Talk talk) {
-        MarkedText text = template.write(talk, false);
-        String all = text.toString();
-        int unasked = unasked(talk);
-        int[] ids = ids(text);
-        List<CodedTurn> turns = new ArrayList<>();
-        int taken = 0;
-        int done = 0;
-        int looked = 0;
-        for (int at = text.answerFrom(0); at >= 0; at = text.answerFrom(looked)) {
-            looked = text.answerEnd(at);
-            if (unasked-- > 0) {
-                continue;
-            }
-            // the model also says what the template puts in front of an answer's text, where it is asked to speak
-            // before that
-            int spoken = before.isEmpty() ? -1 : all.lastIndexOf(before, at);
-            int from = spoken < done || spoken + before.length() > at ? at : spoken + before.length();
-            int end = looked;
-            for (int i = 0; i < behind.length() && end < all.length() && all.charAt(end) == behind.charAt(i); i++) {
-                end++;
-            }
-            int first = position(ids, taken, text, done, from);
-            int last = position(ids, first, text, from, end);
-            turns.add(new CodedTurn(Arrays.copyOfRange(ids, taken, first), Arrays.copyOfRange(ids, first, last)));
-            taken = last;
-            done = end;
-        }
-        if (taken < ids.length) {
-            turns.add(new CodedTurn(Arrays.copyOfRange(ids, taken, ids.length), new int[0]));
-        }
-        return turns;
-    }
+    private final ChatRenderer renderer;
+    private final SampleRule rule;
+    private final PieceEncoder encoder;
+    private final boolean isQwen;
 
     /**
-     * The number of tokens that lie wholly before character {@code to}: a token such as " Two" belongs to the answer although the
-     * template wrote its space.
-     *
-     * @param known that number for character {@code from}
+     * @param takesTokens whether a special token that a message spells is one
+     * @param isQwen for {@code data.template: qwen}, which keeps all reasoning and learns the line feed after an answer
      */
-    private int position(int[] ids, int known, MarkedText text, int from, int to) {
-        if (to == text.toString().length()) {
-            return ids.length;
-        }
-        int[] piece = ids(text.cut(from, to));
-        int end = known + piece.length;
-        if (end <= ids.length && Arrays.equals(ids, known, end, piece, 0, piece.length)) {
-            return end;
-        }
-        int shared = Arrays.mismatch(ids, ids(text.cut(0, to)));
-        return shared < 0 ? ids.length : Math.max(known, shared);
-    }
-
-    /** Answers in front of the first question. */
-    private static int unasked(Talk talk) {
-        return (int) talk.messages().stream()
-                .takeWhile(message -> !ExampleReader.isQuestion(message))
-                .filter(ExampleReader::isAnswer)
-                .count();
+    TemplateCoder(Tokenizer tokenizer, ChatRenderer renderer, boolean takesTokens, boolean isQwen) {
+        this.renderer = renderer;
+        this.rule = new SampleRule(renderer);
+        this.encoder = new PieceEncoder(
+                takesTokens ? text -> tokenizer.encode(text.toString()) : renderer::ids, renderer.tokens());
+        this.isQwen = isQwen;
     }
 
     @Override
-    public int[] prompt(Talk talk) {
-        return ids(template.write(talk, true));
+    public Coded conversation(Talk talk, List<Boolean> trained, boolean whole, int limit) {
+        ChatRequest request = request(talk);
+        List<Integer> answers = ChatCoder.answers(request.messages());
+        int last = answers.get(answers.size() - 1);
+        Map<Integer, Boolean> flags = new HashMap<>();
+        answers.forEach(answer -> flags.put(answer, trained.get(flags.size())));
+        List<Integer> left = answers.stream()
+                .filter(answer -> answer == last || (!whole && flags.get(answer)))
+                .toList();
+        List<List<CodedTurn>> samples = new ArrayList<>();
+        TextCoverage coverage = new TextCoverage(request);
+        while (!left.isEmpty()) {
+            TextSample sample = rule.first(request, left);
+            List<CodedTurn> turns = new ArrayList<>();
+            int taken = encode(sample, flags, whole, turns);
+            if (whole || flags.get(left.get(0))) {
+                samples.add(turns);
+                coverage.add(sample.text());
+            }
+            left = left.subList(
+                    CodedTurn.length(turns) > limit ? Math.max(taken, left.size() - 1) : taken, left.size());
+        }
+        return new Coded(samples, writes(coverage));
     }
 
-    /** Renders the conversation only for rows that have tools or reasoning. */
+    /** Adds the turns of a sample, and returns how many targets they hold. Later prompts may have other ids for the same text. */
+    private int encode(TextSample sample, Map<Integer, Boolean> flags, boolean whole, List<CodedTurn> turns) {
+        MarkedText text = sample.text();
+        int done = 0;
+        int taken = 0;
+        for (Span span : sample.targets()) {
+            Piece source = encoder.encode(text, done, span.start());
+            if (!source.isJoined()) {
+                return taken;
+            }
+            int used = 0;
+            for (Span earlier : rule.context(text, done, span.start(), flags::containsKey)) {
+                int start = advance(source.ids(), used, text, done, earlier.start());
+                int end = Math.max(start, advance(source.ids(), used, text, done, end(earlier)));
+                turns.add(new CodedTurn(
+                        Arrays.copyOfRange(source.ids(), used, start),
+                        Arrays.copyOfRange(source.ids(), start, end),
+                        whole && flags.get(earlier.message())));
+                used = end;
+                done = end(earlier);
+            }
+            done = end(span);
+            Piece target = encoder.encode(text, span.start(), done);
+            turns.add(new CodedTurn(
+                    Arrays.copyOfRange(source.ids(), used, source.ids().length),
+                    target.ids(),
+                    flags.get(span.message())));
+            taken++;
+            if (!target.isJoined() && taken < sample.targets().size()) {
+                return taken;
+            }
+        }
+        if (done < text.length()) {
+            turns.add(new CodedTurn(encoder.encode(text, done, text.length()).ids(), NONE));
+        }
+        return taken;
+    }
+
+    private int end(Span answer) {
+        return answer.end() + (isQwen ? 1 : 0);
+    }
+
+    /** The number of ids that lie wholly before character {@code to}, given that number for character {@code from}. */
+    private int advance(int[] ids, int known, MarkedText text, int from, int to) {
+        int[] piece = encoder.encode(text, from, to).ids();
+        int shared = Arrays.mismatch(ids, known, ids.length, piece, 0, piece.length);
+        return shared < 0 ? ids.length : known + shared;
+    }
+
     @Override
-    public BiPredicate<Use, String> writes(Talk talk) {
-        // the name of a called function is in the tool definitions too, so they are left out
-        Talk withoutTools = new Talk(talk.messages(), null, talk.form());
-        Map<Boolean, String> written = new HashMap<>();
-        Function<Boolean, String> render =
-                tools -> written.computeIfAbsent(tools, first -> template.write(tools ? talk : withoutTools, false)
-                        .toString());
-        return (use, text) -> use == Use.TOOLS
-                ? !render.apply(true).equals(render.apply(false))
-                : render.apply(false).contains(text);
+    public Coded prompt(Talk talk) {
+        ChatRequest request = request(talk);
+        MarkedText text = renderer.forTraining(request, true);
+        TextCoverage coverage = new TextCoverage(request);
+        coverage.add(text);
+        return new Coded(
+                List.of(List.of(
+                        new CodedTurn(encoder.encode(text, 0, text.length()).ids(), NONE))),
+                writes(coverage));
     }
 
-    private int[] ids(MarkedText text) {
-        if (takesTokens) {
-            return tokenizer.encode(text.toString());
+    private ChatRequest request(Talk talk) {
+        ChatRequest request = renderer.adapt(
+                new ChatRequest((isQwen ? talk.withInlineReasoning() : talk).messages(), talk.tools(), Map.of()));
+        if (request.messages().size() >= MessagePart.MAX_MESSAGES) {
+            throw new RefusedConversation("it has " + request.messages().size() + " messages, and must have fewer than "
+                    + MessagePart.MAX_MESSAGES);
         }
-        TokenList ids = new TokenList();
-        for (SpelledTokens.Piece piece : special.cut(text)) {
-            ids.add(piece.isLiteral() ? tokenizer.encodeLiterally(piece.text()) : tokenizer.encode(piece.text()));
-        }
-        return ids.take();
+        return request;
+    }
+
+    private static BiPredicate<Use, String> writes(TextCoverage coverage) {
+        List<TextCoverage.Omitted> omitted = coverage.omitted();
+        return (use, text) -> switch (use) {
+            case TOOLS ->
+                !coverage.omitsTools()
+                        && omitted.stream().noneMatch(part -> part.text().contains("<tools>"));
+            case CALL_ID -> coverage.has(MessagePart.ID);
+            case TOOL_NAME -> coverage.has(MessagePart.NAME);
+            default -> omitted.isEmpty() || omitted.stream().noneMatch(part -> holds(part, use, text));
+        };
+    }
+
+    /** Adapting a request to a template can put other text around that of a system message or a result. */
+    private static boolean holds(TextCoverage.Omitted omitted, Use use, String text) {
+        return switch (use) {
+            case REASONING ->
+                omitted.part() == MessagePart.REASONING && omitted.text().contains(text);
+            case CALL -> omitted.part() == MessagePart.CALLS && omitted.text().equals(text);
+            case SYSTEM -> omitted.role().equals("system") && omitted.text().startsWith(text);
+            case RESULT ->
+                List.of("tool", "user").contains(omitted.role())
+                        && omitted.text().contains(text);
+            default ->
+                omitted.part() == MessagePart.CONTENT
+                        && (omitted.role().equals("assistant")
+                                || (omitted.role().equals("user") && use == Use.PROMPT))
+                        && omitted.text().equals(text);
+        };
     }
 }

@@ -21,7 +21,8 @@ import org.steelworks.text.tokens.Tokenizer;
  * training, generation and transformers.
  */
 public final class TemplateRule {
-    private static final ChatTemplateText QWEN =
+    /** ChatML as Steel-LLM uses it. */
+    public static final ChatTemplateText QWEN =
             new ChatTemplateText("data.template qwen", resource("qwen.jinja"), Map.of());
 
     private static final String PLAIN = resource("plain.jinja");

@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
-import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -114,8 +114,8 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
     }
 
     private Text text(ChatMessage message) {
-        int thought = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Example.END_THINK) : -1;
-        int fixed = thought < 0 ? 0 : thought + Example.END_THINK.length();
+        int thought = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Reasoning.CLOSE) : -1;
+        int fixed = thought < 0 ? 0 : thought + Reasoning.CLOSE.length();
         return new Text(message, fixed, tokenizer.encode(message.content().substring(fixed)));
     }
 
@@ -132,6 +132,6 @@ record TextCut(Tokenizer tokenizer, int room, ToIntFunction<List<ChatMessage>> l
         }
         end = Math.min(text.fixed() + end, message.content().length());
         end -= end > 0 && Character.isHighSurrogate(message.content().charAt(end - 1)) ? 1 : 0;
-        return new ChatMessage(message.role(), message.content().substring(0, end), message.calls());
+        return message.withContent(message.content().substring(0, end));
     }
 }

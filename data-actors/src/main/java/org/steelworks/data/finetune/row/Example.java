@@ -7,10 +7,6 @@ import org.steelworks.text.chat.Talk;
 
 /** What a row says, before it is tokens. */
 public sealed interface Example {
-    /** Starts the reasoning in an answer's text. */
-    String THINK = "<think>";
-    /** Ends it. */
-    String END_THINK = "</think>";
 
     /** The conversation up to where the assistant speaks last, or is to speak. */
     Talk talk();

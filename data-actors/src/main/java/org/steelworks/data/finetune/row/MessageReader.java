@@ -101,6 +101,9 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (calls != null && !calls.parsed().isEmpty()) {
             calls(calls.parsed(), turn);
         }
+        if (turn.is(Turn.TOOL)) {
+            turn.resultOf(item);
+        }
         if (readsReasoning) {
             turn.reason(item.field(THOUGHTS));
         }
@@ -155,11 +158,12 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         if (kind.equals("thinking") || kind.equals("reasoning")) {
             turn.reason(readsReasoning ? part.field(List.of(kind, "text")) : null);
         } else if (kind.equals("tool_use")) {
-            call(part, turn);
+            call(part, part, turn);
         } else if (kind.equals("tool_result") && results != null) {
             RowValue content = part.field("content");
             Turn result = new Turn(Turn.TOOL, part.place());
             result.describe(type, Use.TYPE);
+            result.resultOf(part);
             results.add(content == null ? result : text(content, result));
         } else if (text != null && text.node().isTextual()) {
             turn.append(text.scalar(), text);
@@ -177,11 +181,14 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         for (RowValue call : calls.node().isArray() ? calls.children() : List.of(calls)) {
             turn.describe(call.parsed().field("type"), Use.TYPE);
             RowValue function = call.parsed().field("function");
-            call(function != null && function.parsed().node().isObject() ? function.parsed() : call.parsed(), turn);
+            call(
+                    call.parsed(),
+                    function != null && function.parsed().node().isObject() ? function.parsed() : call.parsed(),
+                    turn);
         }
     }
 
-    private static void call(RowValue function, Turn turn) {
+    private static void call(RowValue call, RowValue function, Turn turn) {
         RowValue name = function.field("name");
         if (name == null || !name.node().isTextual()) {
             throw new WrongTurn(
@@ -194,6 +201,6 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         JsonNode values = arguments == null || arguments.isEmpty()
                 ? JsonNodeFactory.instance.objectNode()
                 : arguments.parsed().node();
-        turn.call(new ToolCall(name.scalar(), values), name, arguments);
+        turn.call(new ToolCall(name.scalar(), values, turn.reference(call.field("id"), Use.CALL_ID)), name, arguments);
     }
 }

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.steelworks.text.chat.PlainKeys;
+import org.steelworks.text.chat.Reasoning;
 
 /**
  * A row, or a value inside it, that records what it is used for. Reading a value does not mark it: only {@link #use} does. So
@@ -242,6 +243,19 @@ public final class RowValue {
         return List.copyOf(found.values());
     }
 
+    /** A text can be used without the reasoning at its start. */
+    private void collectInlineReasoning(BiPredicate<Use, String> isWritten, Map<FieldUse, FieldUse> found) {
+        String reasoning = evidence != null && evidence.contains(Reasoning.CLOSE)
+                ? Reasoning.split(evidence, true).text()
+                : "";
+        if (!reasoning.isEmpty() && !isWritten.test(Use.REASONING, reasoning)) {
+            String field = path(false) + " (its reasoning)";
+            found.putIfAbsent(
+                    new FieldUse(field, null, ""),
+                    new FieldUse(field, null, of(TextNode.valueOf(reasoning)).excerpt()));
+        }
+    }
+
     private void collect(BiPredicate<Use, String> isWritten, Map<FieldUse, FieldUse> found) {
         if (isEmpty()) {
             return;
@@ -249,6 +263,7 @@ public final class RowValue {
         if (use != null && (evidence == null || isWritten.test(use, evidence))) {
             FieldUse used = new FieldUse(path(false), use, "");
             found.putIfAbsent(used, used);
+            collectInlineReasoning(isWritten, found);
         } else if (use == null && parsed != null && parsed != this && (parsed.isEmpty() || parsed.hasUse())) {
             parsed.collect(isWritten, found);
         } else if (use == null && node.isContainerNode()) {

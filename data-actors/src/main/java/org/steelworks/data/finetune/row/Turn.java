@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.WrongTurn;
 
@@ -24,6 +25,8 @@ final class Turn {
     private final List<ToolCall> calls = new ArrayList<>();
     private final List<Source> sources = new ArrayList<>();
     private boolean trained = true;
+    private String callId = "";
+    private String toolName = "";
 
     /** @param place of its text, for messages */
     Turn(String role, String place) {
@@ -68,7 +71,7 @@ final class Turn {
     /** Adds reasoning, unless the text starts with its own. Ignores null. */
     void reason(RowValue from) {
         boolean isText = from != null && from.node().isTextual() && !from.isEmpty();
-        if (isText && is(ASSISTANT) && !content().stripLeading().startsWith(Example.THINK)) {
+        if (isText && is(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
             String text = encodable(from.scalar().strip(), from);
             if (reasoning.indexOf(text) != 0) {
                 reasoning.append(reasoning.isEmpty() ? "" : "\n\n").append(text);
@@ -84,6 +87,21 @@ final class Turn {
         if (arguments != null) {
             sources.add(new Source(arguments, Use.CALL, call.name()));
         }
+    }
+
+    /** The text of a call's id or of a tool's name, which counts as used if the template writes it. Empty for null. */
+    String reference(RowValue value, Use use) {
+        if (value == null || !value.node().isValueNode()) {
+            return "";
+        }
+        sources.add(new Source(value, use, ""));
+        return encodable(value.scalar(), value);
+    }
+
+    /** Reads which call a tool's result belongs to. */
+    void resultOf(RowValue message) {
+        callId = reference(message.field(List.of("tool_call_id", "tool_use_id", "call_id")), Use.CALL_ID);
+        toolName = reference(message.field("name"), Use.TOOL_NAME);
     }
 
     /** Adds a value that describes the message, such as its role. Ignores null. */
@@ -117,9 +135,7 @@ final class Turn {
     }
 
     ChatMessage message() {
-        String thought =
-                reasoning.isEmpty() ? "" : Example.THINK + "\n" + reasoning + "\n" + Example.END_THINK + "\n\n";
-        return new ChatMessage(role, thought + content, calls);
+        return new ChatMessage(role, content(), calls, reasoning.toString(), callId, toolName);
     }
 
     /**
@@ -135,8 +151,15 @@ final class Turn {
                     case TOOL -> Use.RESULT;
                     default -> answer;
                 };
-        sources.forEach(source -> source.value().use(source.use() == null ? text : source.use(), source.evidence()));
-        return message();
+        ChatMessage message = message();
+        for (Source source : sources) {
+            if (source.use() == null) {
+                source.value().use(text, message.content());
+            } else {
+                source.value().use(source.use(), source.evidence());
+            }
+        }
+        return message;
     }
 
     private static String encodable(String text, RowValue from) {

@@ -3,7 +3,6 @@ package org.steelworks.data.finetune.example;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -276,22 +275,20 @@ class OtherToolsTest {
     }
 
     @Test
-    void shouldReportWhatTheModelsTemplateOmits() throws IOException {
-        requests.tokenizer = Files.createDirectory(folder.resolve("tokenizer"));
-        for (String name : List.of("tokenizer.json", "tokenizer_config.json")) {
-            Files.copy(Requests.TOKENIZER.resolve(name), requests.tokenizer.resolve(name));
-        }
-        Files.writeString(
-                requests.tokenizer.resolve("chat_template.jinja"),
-                "{% for m in messages %}{{ m.role }}: {{ m.content.split('</think>')[-1] | trim }}<|im_end|>{% endfor %}");
-        requests.template = "model";
+    void shouldKeepToolsAndReasoningThatTheModelsTemplateOmits() throws IOException {
+        requests.length = 1000;
+        requests.useTemplate(
+                folder,
+                "{% for m in messages %}{{ m.role }}: {{ m.content.split('</think>')[-1] | trim }}<|im_end|>{% endfor %}"
+                        + "{{ 'assistant:' if add_generation_prompt }}");
 
         assertThat(read("{'tools': [" + BAKE + "], 'messages': [" + USER + ", {'role': 'assistant', 'content': 'Cold.',"
                         + " 'weight': 0}, " + USER + ", {'role': 'assistant', 'content': 'Hot.', 'thinking': 'Hm.'}]}"))
                 .singleElement()
                 .asString()
-                .matches("[^\\[]*Cold[^\\[]*\\[ ?Hot.<.im_end.>]");
-        assertThat(unused()).map(field -> field.split(" ", -1)[0]).containsExactly("tools", "messages[].thinking");
+                .contains("<tools>", "assistant: Cold.<|im_end|>")
+                .endsWith("assistant:[ <think>\nHm.\n</think>\n\nHot.<|im_end|>]");
+        assertThat(unused()).isEmpty();
     }
 
     @Test

@@ -69,6 +69,16 @@ final class Requests {
                 .toList();
     }
 
+    /** Uses a copy of the project's tokenizer that has this chat template. */
+    void useTemplate(Path folder, String jinja) throws IOException {
+        tokenizer = Files.createDirectories(folder.resolve("tokenizer"));
+        for (String name : List.of("tokenizer.json", "tokenizer_config.json")) {
+            Files.write(tokenizer.resolve(name), Files.readAllBytes(TOKENIZER.resolve(name)));
+        }
+        Files.writeString(tokenizer.resolve("chat_template.jinja"), jinja);
+        template = "model";
+    }
+
     /** All examples that a file gives. */
     List<ExampleView.Shown> shown(Path... train) throws IOException {
         List<ExampleView.Shown> shown = new ArrayList<>();

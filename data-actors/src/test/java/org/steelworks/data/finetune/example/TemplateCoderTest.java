@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.OwnTemplate;
 import org.steelworks.text.chat.Talk;
 import org.steelworks.text.chat.ToolCall;
@@ -35,7 +35,7 @@ class TemplateCoderTest {
     void shouldLearnWhatTheTemplateMakesOfAnswersWithTheirEnd() throws IOException {
         assertThat(text("{% for m in messages %}{% if m.role == 'user' %}[INST] {{ m.content }} [/INST]"
                         + "{% else %} {{ m.content | trim }}<|im_end|>{% endif %}{% endfor %}"))
-                .isEqualTo("[INST] One? [/INST] {Two.<|im_end|>}[INST] a<|im_end|>b [/INST] {Three.<|im_end|>}");
+                .isEqualTo("[INST] One? [/INST]{ Two.<|im_end|>}[INST] a<|im_end|>b [/INST]{ Three.<|im_end|>}");
     }
 
     /** A model that thinks first says so itself; of earlier answers it sees no thoughts. */
@@ -44,9 +44,7 @@ class TemplateCoderTest {
         assertThat(text("{% for m in messages %}<|im_start|>{{ m.role }}\n"
                         + "{% if m.role == 'assistant' and loop.last %}<think></think>{% endif %}{{ m.content }}<|im_end|>"
                         + "{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}"))
-                .isEqualTo(
-                        "<|im_start|>user\nOne?<|im_end|><|im_start|>assistant\n{ Two. <|im_end|>}"
-                                + "<|im_start|>user\na<|im_end|>b<|im_end|><|im_start|>assistant\n{<think></think>Three.<|im_end|>}");
+                .isEqualTo("<|im_start|>user\nOne?<|im_end|><|im_start|>assistant\n{<think></think> Two. <|im_end|>}");
     }
 
     /** Encoded alone, the template's space before an answer would be a token that no prompt has. */
@@ -69,7 +67,7 @@ class TemplateCoderTest {
     @Test
     void shouldTakeRoleLinesThatArePlainText() throws IOException {
         assertThat(text("{% for m in messages %}<|{{ m.role }}|>\n{{ m.content }}<|im_end|>{% endfor %}"))
-                .endsWith("<|assistant|>\n{Three.<|im_end|>}");
+                .endsWith("{<|assistant|>\nThree.<|im_end|>}");
     }
 
     /** An export holds the qwen format as Jinja, while training writes it in Java. */
@@ -90,9 +88,12 @@ class TemplateCoderTest {
                 .text();
 
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
-            int[] trained =
-                    CodedTurn.joined(ChatCoders.of(requests.of(), tokenizer).turns(talk));
-            assertThat(OwnTemplate.of(exported, Map.of()).write(talk, false))
+            int[] trained = CodedTurn.joined(ChatCoders.of(requests.of(), tokenizer)
+                    .conversation(talk, List.of(true, true), false, Integer.MAX_VALUE)
+                    .samples()
+                    .get(0));
+            assertThat(OwnTemplate.of(exported, Map.of())
+                            .write(new ChatRequest(talk.messages(), tools, Map.of()), false, OwnTemplate.ANY_DAY))
                     .hasToString(tokenizer.decode(trained, false));
         }
     }
@@ -107,14 +108,7 @@ class TemplateCoderTest {
     }
 
     private String text(String template) throws IOException {
-        Path tokenizer = folder.resolve("tokenizer");
-        Files.createDirectories(tokenizer);
-        for (String name : new String[] {"tokenizer.json", "tokenizer_config.json"}) {
-            Files.write(tokenizer.resolve(name), Files.readAllBytes(Requests.TOKENIZER.resolve(name)));
-        }
-        Files.writeString(tokenizer.resolve("chat_template.jinja"), template);
-        requests.tokenizer = tokenizer;
-        requests.template = "model";
+        requests.useTemplate(folder, template);
         Path rows = Requests.file(folder, "rows.jsonl", ROW);
         String text = requests.text(requests.shown(rows).get(0).rows().get(0));
         return text.replace("[INST]", "(INST)")

@@ -43,6 +43,14 @@ public record ChatMessage(
         return new ChatMessage(role, content, calls, text, callId, name);
     }
 
+    /** The same message with its reasoning as a block at the start of its text. */
+    public ChatMessage withInlineReasoning() {
+        return reasoning.isEmpty()
+                ? this
+                : withReasoning("")
+                        .withContent(Reasoning.OPEN + "\n" + reasoning + "\n" + Reasoning.CLOSE + "\n\n" + content);
+    }
+
     /** All that is said, calls included. */
     public String text() {
         if (calls.isEmpty()) {

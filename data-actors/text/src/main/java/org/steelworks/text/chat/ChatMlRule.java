@@ -1,12 +1,16 @@
 package org.steelworks.text.chat;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.steelworks.text.chat.template.value.RefusedConversation;
+import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /**
  * Decides whether a model's chat template, which is a program, writes the format of {@link ChatTemplate}: by what it makes of
- * a few conversations, whatever its words are. Then it need not run for each of them.
+ * a few conversations, whatever its words are.  A template with its own format for tools or reasoning is not plain ChatML.
  */
 public final class ChatMlRule {
     private static final ChatMessage USER = new ChatMessage("user", " One,\ntwo ");
@@ -30,11 +34,29 @@ public final class ChatMlRule {
         }
         try {
             ChatTemplate format = new ChatTemplate(system(render(template, CONVERSATIONS.get(0))));
-            return Optional.of(format).filter(known -> CONVERSATIONS.stream()
-                    .allMatch(conversation -> render(template, conversation).equals(known.prompt(conversation))));
-        } catch (RefusedConversation e) {
+            return Optional.of(format)
+                    .filter(known -> CONVERSATIONS.stream().allMatch(conversation -> render(template, conversation)
+                            .equals(known.prompt(conversation))))
+                    .filter(known -> addsNothing(template, known));
+        } catch (RefusedConversation | UnknownConstruct e) {
             return Optional.empty();
         }
+    }
+
+    /** Whether the template ignores reasoning, and either ignores tools and calls or writes them as the format does. */
+    private static boolean addsNothing(OwnTemplate template, ChatTemplate format) {
+        List<ChatMessage> plain = List.of(USER, new ChatMessage("assistant", "Three."));
+        List<ChatMessage> calling = List.of(USER, new ChatMessage("assistant", "Three.", List.of(CallFormat.PROBE)));
+        ArrayNode tools = JsonNodeFactory.instance.arrayNode();
+        tools.addObject().put("type", "function").putObject("function").put("name", "probe_tool");
+        String ignored = format.prompt(plain);
+        String withTools = template.write(new ChatRequest(plain, tools, Map.of()), true, OwnTemplate.ANY_DAY)
+                .toString();
+        return render(template, List.of(USER, plain.get(1).withReasoning("Hm.")))
+                        .equals(ignored)
+                && List.of(ignored, format.prompt(calling)).contains(render(template, calling))
+                && List.of(ignored, format.prompt(format.withSystem(plain, tools)))
+                        .contains(withTools);
     }
 
     private static String render(OwnTemplate template, List<ChatMessage> conversation) {

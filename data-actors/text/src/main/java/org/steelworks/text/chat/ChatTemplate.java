@@ -3,7 +3,6 @@ package org.steelworks.text.chat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
  * The chat format of Qwen that Steel-LLM uses, ChatML: each message is {@code <|im_start|>role\ncontent<|im_end|>\n}.
@@ -20,19 +19,16 @@ public record ChatTemplate(String system) {
 
     /** The conversation as text that ends behind its last message. */
     public String render(List<ChatMessage> messages) {
-        return MarkedText.joined(pieces(messages)).toString();
+        StringBuilder text = new StringBuilder();
+        for (ChatMessage message : messages.isEmpty() ? messages : withSystem(messages, null)) {
+            text.append(START + message.role() + '\n' + message.text() + END + '\n');
+        }
+        return text.toString();
     }
 
     /** The conversation as text that ends where the assistant begins to speak. */
     public String prompt(List<ChatMessage> messages) {
-        return markedPrompt(messages).toString();
-    }
-
-    /** The same, which knows what came with the messages. */
-    public MarkedText markedPrompt(List<ChatMessage> messages) {
-        List<MarkedText> pieces = pieces(messages);
-        pieces.add(MarkedText.of(START + "assistant\n"));
-        return MarkedText.joined(pieces);
+        return render(messages) + START + "assistant\n";
     }
 
     /**
@@ -50,22 +46,5 @@ public record ChatTemplate(String system) {
             messages.set(0, ToolText.after(messages.get(0), tools));
         }
         return messages;
-    }
-
-    private List<MarkedText> pieces(List<ChatMessage> messages) {
-        List<MarkedText> pieces = new ArrayList<>();
-        if (system != null && !messages.isEmpty() && !messages.get(0).role().equals("system")) {
-            append(pieces, "system", system);
-        }
-        for (ChatMessage message : messages) {
-            append(pieces, message.role(), message.text());
-        }
-        return pieces;
-    }
-
-    private static void append(List<MarkedText> pieces, String role, String content) {
-        pieces.add(MarkedText.of(START));
-        pieces.add(MarkedText.ofMessage(role + '\n' + content));
-        pieces.add(MarkedText.of(END + '\n'));
     }
 }

@@ -4,11 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.LocalDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Function;
 import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -20,11 +17,9 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
  * @param tokens texts that it may use, by name, such as {@code bos_token}
  */
 public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
-    /** Names that templates put into special tokens, such as {@code <|user|>}; any other is text like what is said. */
-    private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool", "developer");
 
-    /** For trials, which look at nothing that depends on it. */
-    static final LocalDateTime ANY_DAY = LocalDateTime.of(2000, 1, 1, 0, 0);
+    /** The date of probes and of training, whose rows must be the same on any day. */
+    public static final LocalDateTime ANY_DAY = LocalDateTime.of(2000, 1, 1, 0, 0);
 
     private static final ChatMessage USER = new ChatMessage("user", "One?");
     private static final ChatMessage ASSISTANT = new ChatMessage("assistant", "Two.");
@@ -64,7 +59,18 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
 
     /** The same with tools and options. All of their text counts as that of a message, including the keys of objects. */
     public MarkedText write(ChatRequest request, boolean isPrompt, LocalDateTime now) {
-        return write(request, MarkedText::ofMessage, MarkedText::ofMessage, isPrompt, now);
+        List<Map<String, Object>> messages = new ArrayList<>();
+        for (ChatMessage message : request.messages()) {
+            messages.add(TemplateValues.message(message, messages.size()));
+        }
+        Map<String, Object> values = new HashMap<>();
+        request.options().forEach((name, value) -> values.put(name, TemplateValues.json(value, MarkedText.MESSAGE)));
+        values.putAll(tokens);
+        values.put("messages", messages);
+        values.put("add_generation_prompt", isPrompt);
+        values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
+        values.put("documents", null);
+        return program.render(values, now);
     }
 
     /** Whether an option changes the prompt of a simple question. */
@@ -72,54 +78,6 @@ public record OwnTemplate(JinjaTemplate program, Map<String, String> tokens) {
         return !options.isEmpty()
                 && !write(new ChatRequest(List.of(USER), null, options), true, ANY_DAY)
                         .equals(write(List.of(USER), true, ANY_DAY));
-    }
-
-    /**
-     * A conversation to learn from, in which what the assistant says is marked as answers. On any day it is the same.
-     *
-     * @throws RefusedConversation as the other
-     */
-    public MarkedText write(Talk talk, boolean isPrompt) {
-        ChatRequest request = new ChatRequest(talk.messages(), talk.tools(), Map.of());
-        return write(request, MarkedText::ofAnswer, MarkedText::of, isPrompt, ANY_DAY);
-    }
-
-    private MarkedText write(
-            ChatRequest request,
-            Function<String, MarkedText> answers,
-            Function<String, MarkedText> keys,
-            boolean isPrompt,
-            LocalDateTime now) {
-        List<Map<String, Object>> messages = new ArrayList<>();
-        for (ChatMessage message : request.messages()) {
-            Function<String, MarkedText> texts = message.role().equals("assistant") ? answers : MarkedText::ofMessage;
-            // in this order, for templates that write a message as it is
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("role", ROLES.contains(message.role()) ? message.role() : MarkedText.ofMessage(message.role()));
-            fields.put("content", texts.apply(message.content()));
-            if (!message.calls().isEmpty()) {
-                fields.put("tool_calls", new TemplateValues(texts, keys).of(message.calls()));
-            }
-            putText(fields, "reasoning_content", texts.apply(message.reasoning()));
-            putText(fields, "tool_call_id", texts.apply(message.callId()));
-            putText(fields, "name", texts.apply(message.name()));
-            messages.add(fields);
-        }
-        TemplateValues given = new TemplateValues(MarkedText::ofMessage, keys);
-        Map<String, Object> values = new HashMap<>();
-        request.options().forEach((name, value) -> values.put(name, given.of(value)));
-        values.putAll(tokens);
-        values.put("messages", messages);
-        values.put("add_generation_prompt", isPrompt);
-        values.put("tools", given.of(request.tools()));
-        values.put("documents", null);
-        return program.render(values, now);
-    }
-
-    private static void putText(Map<String, Object> fields, String key, MarkedText text) {
-        if (text.length() > 0) {
-            fields.put(key, text);
-        }
     }
 
     /** What it writes where the assistant is to speak; empty where it does not take the question that is tried. */

@@ -5,9 +5,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
@@ -23,9 +26,19 @@ public final class SpelledTokens {
     public record Piece(boolean isLiteral, String text) {}
 
     private final Pattern any;
+    private final Set<String> special;
 
-    /** @param tokens as they are spelled */
-    public SpelledTokens(Collection<String> tokens) {
+    /** @param special as they are spelled */
+    public SpelledTokens(Collection<String> special) {
+        this(special, List.of());
+    }
+
+    /** @param ordinary added tokens that are not special. They stay tokens beside a special token that a message spells */
+    public SpelledTokens(Collection<String> special, Collection<String> ordinary) {
+        this.special = Set.copyOf(special);
+        List<String> tokens = Stream.concat(special.stream(), ordinary.stream())
+                .filter(token -> !token.isEmpty())
+                .toList();
         // the longest one counts where several begin
         any = Pattern.compile(
                 tokens.isEmpty()
@@ -59,7 +72,7 @@ public final class SpelledTokens {
         boolean isLiteral = false;
         int at = 0;
         while (token.find(at)) {
-            if (text.hasMessage(token.start(), token.end())) {
+            if (text.hasMessage(token.start(), token.end()) && special.contains(token.group())) {
                 isLiteral = true;
                 at = token.start() + 1;
                 continue;
@@ -87,6 +100,23 @@ public final class SpelledTokens {
     /** The token that a text begins with, white space aside; empty where it begins with none. */
     public String first(String text) {
         Matcher token = any.matcher(text);
-        return token.find() && text.substring(0, token.start()).isBlank() ? token.group() : "";
+        while (token.find()) {
+            if (special.contains(token.group())) {
+                return text.substring(0, token.start()).isBlank() ? token.group() : "";
+            }
+        }
+        return "";
+    }
+
+    /** The special tokens that the template wrote between two positions of a text. */
+    public List<MatchResult> ofTemplate(MarkedText text, int from, int to) {
+        List<MatchResult> found = new ArrayList<>();
+        Matcher token = any.matcher(text.toString()).region(from, to);
+        while (token.find()) {
+            if (!text.hasMessage(token.start(), token.end()) && special.contains(token.group())) {
+                found.add(token.toMatchResult());
+            }
+        }
+        return found;
     }
 }

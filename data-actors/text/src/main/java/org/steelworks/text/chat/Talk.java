@@ -25,6 +25,11 @@ public record Talk(List<ChatMessage> messages, JsonNode tools, Form form) {
         messages = List.copyOf(messages);
     }
 
+    /** The same with all reasoning inside the texts of the answers. */
+    public Talk withInlineReasoning() {
+        return with(messages.stream().map(ChatMessage::withInlineReasoning).toList());
+    }
+
     /** The same with other turns. */
     public Talk with(List<ChatMessage> others) {
         return new Talk(others, tools, form);

@@ -5,53 +5,75 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.Set;
 import org.steelworks.text.chat.template.value.MarkedText;
 
-/** JSON of a conversation as values of a chat template; texts and keys know who brought them. */
-record TemplateValues(Function<String, MarkedText> texts, Function<String, MarkedText> keys) {
+/** Converts messages and JSON to the values that a chat template gets. */
+final class TemplateValues {
+    /** Names that templates put into special tokens, such as {@code <|user|>}. Any other role is message text. */
+    private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool", "developer");
 
-    /** Null for null. */
-    Object of(JsonNode value) {
+    private TemplateValues() {}
+
+    /** JSON whose strings and keys have a mark; null for null. */
+    static Object json(JsonNode value, char mark) {
         if (value == null || value.isNull()) {
             return null;
         }
         if (value.isObject()) {
             Map<MarkedText, Object> fields = new LinkedHashMap<>();
-            value.fields().forEachRemaining(field -> fields.put(keys.apply(field.getKey()), of(field.getValue())));
+            value.fields()
+                    .forEachRemaining(
+                            field -> fields.put(MarkedText.of(field.getKey(), mark), json(field.getValue(), mark)));
             return fields;
         }
         if (value.isArray()) {
             List<Object> elements = new ArrayList<>();
-            value.forEach(element -> elements.add(of(element)));
+            value.forEach(element -> elements.add(json(element, mark)));
             return elements;
         }
         if (value.isBoolean()) {
             return value.booleanValue();
         }
-        if (value.isNumber()) {
-            return value.canConvertToLong() && value.isIntegralNumber()
-                    ? (Object) value.longValue()
-                    : (Object) value.doubleValue();
+        if (value.isIntegralNumber()) {
+            return value.canConvertToLong() ? (Object) value.longValue() : value.bigIntegerValue();
         }
-        return texts.apply(value.asText());
+        if (value.isNumber()) {
+            return value.doubleValue();
+        }
+        return MarkedText.of(value.asText(), mark);
     }
 
-    /** As clients of OpenAI's write them. */
-    List<Object> of(List<ToolCall> calls) {
-        List<Object> all = new ArrayList<>();
-        for (ToolCall call : calls) {
-            Map<String, Object> function = new LinkedHashMap<>();
-            function.put("name", texts.apply(call.name()));
-            function.put("arguments", of(call.arguments()));
-            Map<String, Object> fields = new LinkedHashMap<>();
-            if (!call.id().isEmpty()) {
-                fields.put("id", texts.apply(call.id()));
-            }
-            fields.put("type", "function");
-            fields.put("function", function);
-            all.add(fields);
+    /** A message in OpenAI's layout. The order of its keys matters to templates that print it whole. */
+    static Map<String, Object> message(ChatMessage message, int index) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("role", ROLES.contains(message.role()) ? message.role() : MarkedText.ofMessage(message.role()));
+        fields.put("content", MessagePart.content(message, index));
+        if (!message.calls().isEmpty()) {
+            fields.put(
+                    "tool_calls",
+                    message.calls().stream().map(call -> call(call, index)).toList());
         }
-        return all;
+        putText(fields, "reasoning_content", message.reasoning(), MessagePart.REASONING.mark(index));
+        putText(fields, "tool_call_id", message.callId(), MessagePart.ID.mark(index));
+        putText(fields, "name", message.name(), MessagePart.NAME.mark(index));
+        return fields;
+    }
+
+    private static Map<String, Object> call(ToolCall call, int index) {
+        Map<String, Object> function = new LinkedHashMap<>();
+        function.put("name", MarkedText.of(call.name(), MessagePart.CALLS.mark(index)));
+        function.put("arguments", json(call.arguments(), MessagePart.CALLS.mark(index)));
+        Map<String, Object> fields = new LinkedHashMap<>();
+        putText(fields, "id", call.id(), MessagePart.ID.mark(index));
+        fields.put("type", "function");
+        fields.put("function", function);
+        return fields;
+    }
+
+    private static void putText(Map<String, Object> fields, String key, String text, char mark) {
+        if (!text.isEmpty()) {
+            fields.put(key, MarkedText.of(text, mark));
+        }
     }
 }

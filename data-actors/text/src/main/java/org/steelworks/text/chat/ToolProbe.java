@@ -49,6 +49,15 @@ final class ToolProbe {
         return called(call).contains(VALUE);
     }
 
+    /** Whether the template renders a call that has no id and no tool definitions beside it. */
+    boolean rendersAlone(ToolCall call) {
+        return render(
+                        null,
+                        QUESTION,
+                        new ChatMessage("assistant", "", List.of(new ToolCall(call.name(), call.arguments()))))
+                .contains(VALUE);
+    }
+
     boolean rendersAsJson(ToolCall call) {
         return CallFormat.PROBE_ARGUMENTS.matcher(called(call)).find();
     }
@@ -98,10 +107,10 @@ final class ToolProbe {
         ObjectNode entry = calls.addObject().put("id", call.id()).put("type", "function");
         entry.putObject("function").put("name", call.name()).set("arguments", call.arguments());
         calls.add(entry);
-        TemplateValues json = new TemplateValues(MarkedText::of, MarkedText::of);
+
         Map<String, Object> values = new HashMap<>(template.tokens());
-        values.put("messages", json.of(messages));
-        values.put("tools", json.of(tools));
+        values.put("messages", TemplateValues.json(messages, MarkedText.TEMPLATE));
+        values.put("tools", TemplateValues.json(tools, MarkedText.TEMPLATE));
         return format(unlessRefused(() -> template.program().render(values, OwnTemplate.ANY_DAY)));
     }
 

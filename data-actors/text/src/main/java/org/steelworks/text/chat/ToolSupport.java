@@ -66,6 +66,9 @@ public final class ToolSupport {
         if (!tools && !formats.isEmpty()) {
             // the description of the tools asks for this format
             add(CallFormat.PLAIN);
+        } else if (formats.isEmpty() && !probe.rendersAlone(asObject)) {
+            // Clients of such models rely on forced calls, which the grammar can produce in this format.
+            add(CallFormat.PLAIN);
         }
     }
 

@@ -9,10 +9,12 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import org.steelworks.text.bpe.Vocabulary;
 
 /** What is known of a tokenizer besides how it encodes. Safe for any thread. */
@@ -56,7 +58,9 @@ final class TokenizerIdentity {
         }
         OptionalInt pad = named(folder, "pad_token", vocabulary, added);
         OptionalInt eos = named(folder, "eos_token", vocabulary, added);
-        return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specials), size, largest);
+        Set<String> ordinary = new HashSet<>(added.keySet());
+        ordinary.removeAll(specials.keySet());
+        return new TokenizerIdentity(definition, new SpecialTokens(pad, eos, specials, ordinary), size, largest);
     }
 
     private static OptionalInt named(

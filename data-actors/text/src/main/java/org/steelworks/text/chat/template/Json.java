@@ -1,5 +1,6 @@
 package org.steelworks.text.chat.template;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,7 +56,7 @@ final class Json {
             out.add("null");
         } else if (value instanceof MarkedText text) {
             quoted(text);
-        } else if (value instanceof Boolean || value instanceof Long) {
+        } else if (value instanceof Boolean || value instanceof Long || value instanceof BigInteger) {
             out.add(value.toString());
         } else if (value instanceof Double number) {
             out.add(Written.number(number).replace("inf", "Infinity").replace("nan", "NaN"));

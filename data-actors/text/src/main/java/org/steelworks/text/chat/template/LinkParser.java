@@ -151,10 +151,13 @@ final class LinkParser {
         int line = at.token().line();
         String name = at.name();
         Filter filter = Filter.named(name);
-        if (filter == null) {
-            throw new UnknownConstruct(line, "the filter '" + name + "'");
-        }
         Given given = at.isSign("(") ? arguments.read() : Given.NOTHING;
+        if (filter == null) {
+            // Jinja also accepts an unknown filter in a branch that is never taken.
+            return (value, scope) -> {
+                throw new UnknownConstruct(line, "the filter '" + name + "'");
+            };
+        }
         return (value, scope) -> filter.of(scope.run(), value, given.in(scope));
     }
 

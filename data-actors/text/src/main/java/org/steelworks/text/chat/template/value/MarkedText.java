@@ -7,10 +7,11 @@ import java.util.List;
  * characters.
  */
 public final class MarkedText {
-    private static final String TEMPLATE = "t";
-    private static final String MESSAGE = "m";
-    /** What the assistant said is a message, too. */
-    private static final String ANSWER = "a";
+    /** The mark of the template's own text. All other marks are those of messages. */
+    public static final char TEMPLATE = 0;
+
+    /** The mark of a message's text whose exact origin is not tracked. */
+    public static final char MESSAGE = 1;
 
     private final String text;
     /** As long as the text: who brought the character at the same place. */
@@ -23,17 +24,17 @@ public final class MarkedText {
 
     /** Text of the template, or of what it may trust. */
     public static MarkedText of(String text) {
-        return new MarkedText(text, TEMPLATE.repeat(text.length()));
+        return of(text, TEMPLATE);
+    }
+
+    /** Text with one mark for all characters. */
+    public static MarkedText of(String text, char mark) {
+        return new MarkedText(text, String.valueOf(mark).repeat(text.length()));
     }
 
     /** Text of a message. */
     public static MarkedText ofMessage(String text) {
-        return new MarkedText(text, MESSAGE.repeat(text.length()));
-    }
-
-    /** Text of a message that the assistant said. */
-    public static MarkedText ofAnswer(String text) {
-        return new MarkedText(text, ANSWER.repeat(text.length()));
+        return of(text, MESSAGE);
     }
 
     /** Several texts behind one another. */
@@ -49,27 +50,21 @@ public final class MarkedText {
 
     /** Whether a message brought any of the characters from one place up to another. */
     public boolean hasMessage(int from, int to) {
-        return isBetween(from, marks.indexOf(MESSAGE, from), to) || isBetween(from, marks.indexOf(ANSWER, from), to);
-    }
-
-    private static boolean isBetween(int from, int place, int to) {
-        return place >= from && place < to;
-    }
-
-    /** Where the next answer begins; -1 where there is none. */
-    public int answerFrom(int from) {
-        return marks.indexOf(ANSWER, from);
-    }
-
-    /** Behind the last character of an answer that begins there: up to the next one of another message. */
-    public int answerEnd(int from) {
-        int other = marks.indexOf(MESSAGE, from);
-        return marks.lastIndexOf(ANSWER, other < 0 ? marks.length() : other) + 1;
+        for (int at = from; at < to; at++) {
+            if (marks.charAt(at) != TEMPLATE) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Behind the last character that a message brought; 0 where none did. */
     public int endOfMessages() {
-        return Math.max(marks.lastIndexOf(MESSAGE), marks.lastIndexOf(ANSWER)) + 1;
+        int end = marks.length();
+        while (end > 0 && marks.charAt(end - 1) == TEMPLATE) {
+            end--;
+        }
+        return end;
     }
 
     public String marks() {
@@ -83,6 +78,16 @@ public final class MarkedText {
     /** A part of it. */
     public MarkedText cut(int from, int to) {
         return new MarkedText(text.substring(from, to), marks.substring(from, to));
+    }
+
+    /** The text from a position to its end. */
+    public MarkedText from(int start) {
+        return cut(start, length());
+    }
+
+    /** This text followed by another. */
+    public MarkedText plus(MarkedText next) {
+        return new MarkedText(text + next.text, marks + next.marks);
     }
 
     /** Characters as Python counts them. */

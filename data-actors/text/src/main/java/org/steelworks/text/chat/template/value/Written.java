@@ -1,6 +1,7 @@
 package org.steelworks.text.chat.template.value;
 
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.List;
@@ -38,7 +39,7 @@ public final class Written {
             out.add("None");
         } else if (value instanceof Boolean truth) {
             out.add(truth ? "True" : "False");
-        } else if (value instanceof Long) {
+        } else if (value instanceof Long || value instanceof BigInteger) {
             out.add(value.toString());
         } else if (value instanceof Double number) {
             out.add(number(number));

@@ -1,0 +1,125 @@
+package org.steelworks.data.finetune.example;
+
+import java.util.List;
+
+/** Chat templates with the habits of real ones. Each has its prompts and targets written out in Java too, as expected values. */
+enum InventedTemplate {
+    /** Never changes an earlier turn. */
+    STABLE("{{ m.content }}", "", ""),
+    /** Gives the last answer a reasoning block, and removes that of earlier answers. */
+    BLOCK_IN_LAST(
+            "{% if loop.last and '</think>' not in m.content %}<think>\n\n</think>\n\n{% endif %}{{ m.content if loop.last else m.content.split('</think>\n\n')[-1] }}",
+            "", "") {
+        @Override
+        String earlier(Message answer) {
+            return answer.text();
+        }
+
+        @Override
+        String generated(Message answer) {
+            return "<think>\n" + answer.reasoning() + "\n</think>\n\n" + answer.text();
+        }
+    },
+    /** Removes all reasoning, and opens the block in the prompt. */
+    OPENS_BLOCK("{{ m.content.split('</think>\n\n')[-1] }}", "", "<think>\n") {
+        @Override
+        String earlier(Message answer) {
+            return answer.text();
+        }
+
+        @Override
+        String generated(Message answer) {
+            return answer.reasoning() + "\n</think>\n\n" + answer.text();
+        }
+
+        @Override
+        String opening(List<Message> before) {
+            return "<think>\n";
+        }
+    },
+    /** Has thinking turned off. */
+    CLOSES_BLOCK("{{ m.content }}", "", "<think></think>") {
+        @Override
+        String generated(Message answer) {
+            return answer.text();
+        }
+
+        @Override
+        String opening(List<Message> before) {
+            return "<think></think>";
+        }
+    },
+    /** Writes a reminder only before the question that ends the conversation. */
+    MARKS_LAST("{{ m.content }}", "{% if loop.last %}Now: {% endif %}", "") {
+        @Override
+        String lead(List<Message> all, int index) {
+            return index == all.size() - 1 ? "Now: " : "";
+        }
+    },
+    /** Does so only for some questions, which a long conversation may have anywhere. */
+    MARKS_SOME("{{ m.content }}", "{% if loop.last and m.content.endswith('7') %}Now: {% endif %}", "") {
+        @Override
+        String lead(List<Message> all, int index) {
+            return index == all.size() - 1 && all.get(index).text().endsWith("7") ? "Now: " : "";
+        }
+    },
+    /** Numbers its messages, so no window of a long conversation has the right text. */
+    NUMBERS("{{ m.content }}", "{{ loop.index }}. ", "") {
+        @Override
+        String lead(List<Message> all, int index) {
+            return (index + 1) + ". ";
+        }
+    };
+
+    final String jinja;
+
+    /** @param level the last argument of a call, or -1 for no call */
+    record Message(String role, String text, String reasoning, int level) {
+        String content() {
+            return reasoning.isEmpty() ? text : "<think>\n" + reasoning + "\n</think>\n\n" + text;
+        }
+
+        String call() {
+            return level < 0 ? "" : "<call>{\"name\": \"lamp\", \"arguments\": {\"level\": " + level + "}}</call>";
+        }
+    }
+
+    InventedTemplate(String answer, String lead, String opening) {
+        jinja = "{% for m in messages %}<|im_start|>{{ m.role }}\n{% if m.role == 'assistant' %}" + answer
+                + "{% for c in m.tool_calls %}<call>{{ c.function | tojson }}</call>{% endfor %}{% else %}" + lead
+                + "{{ m.content }}{% endif %}<|im_end|>\n{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant\n"
+                + opening + "{% endif %}";
+    }
+
+    String earlier(Message answer) {
+        return answer.content();
+    }
+
+    String generated(Message answer) {
+        return answer.content();
+    }
+
+    String lead(List<Message> all, int index) {
+        return "";
+    }
+
+    String opening(List<Message> before) {
+        return "";
+    }
+
+    String prompt(List<Message> before) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < before.size(); i++) {
+            Message message = before.get(i);
+            String body = message.role().equals("assistant")
+                    ? earlier(message) + message.call()
+                    : lead(before, i) + message.text();
+            text.append("<|im_start|>" + message.role() + "\n" + body + "<|im_end|>\n");
+        }
+        return text + "<|im_start|>assistant\n" + opening(before);
+    }
+
+    String target(Message answer) {
+        return generated(answer) + answer.call() + "<|im_end|>";
+    }
+}

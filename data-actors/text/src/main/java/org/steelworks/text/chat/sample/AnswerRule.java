@@ -1,0 +1,234 @@
+package org.steelworks.text.chat.sample;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRenderer;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.MessagePart;
+import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/**
+ * Derives what a model must generate for one answer. The context is the prompt that inference builds from the earlier messages. The
+ * target is the template's rendering of the answer as the last turn, with removed reasoning restored, less what the prompt has
+ * already opened, through the end token. Pure.
+ */
+final class AnswerRule {
+    private static final String OPEN = Reasoning.OPEN;
+    private static final String CLOSE = Reasoning.CLOSE;
+
+    /** A reasoning block that a prompt opens, closes, or both. It matches the empty end of any other prompt. */
+    private static final Pattern PROMPT_BLOCK = Pattern.compile("(?:" + OPEN + "\\s*+)?(?:" + CLOSE + "\\s*+)?\\z");
+
+    private static final Pattern EMPTY_BLOCK = Pattern.compile("\\s*+(?:" + OPEN + "\\s*+)?" + CLOSE + "\\s*+");
+    private static final Pattern OPENING = Pattern.compile("\\s*+" + OPEN + "\\s*+");
+
+    private final ChatRenderer renderer;
+
+    /** @param trailer what the template writes after the end token, such as a line feed */
+    record Answer(MarkedText prompt, MarkedText target, MarkedText trailer) {
+        /** The text that the prompt of a later answer must start with to share a sample with this one. */
+        String text() {
+            return prompt.toString() + target;
+        }
+    }
+
+    AnswerRule(ChatRenderer renderer) {
+        this.renderer = renderer;
+    }
+
+    /**
+     * @param request adapted to the template
+     * @param index of the answer among its messages
+     * @throws UnlearnableAnswer if the answer cannot be derived
+     */
+    Answer derive(ChatRequest request, int index) {
+        return new Derivation(request, index).answer();
+    }
+
+    /** The position after the last character of a message, or 0. */
+    static int endOf(MarkedText text, int message) {
+        int end = text.length();
+        while (end > 0 && MessagePart.message(text.marks().charAt(end - 1)) != message) {
+            end--;
+        }
+        return end;
+    }
+
+    private static MarkedText withoutLeading(Pattern pattern, MarkedText text) {
+        Matcher start = pattern.matcher(text.toString());
+        return start.lookingAt() ? text.from(start.end()) : text;
+    }
+
+    private static int skipBlanks(MarkedText text, int from) {
+        int at = from;
+        while (at < text.length() && Character.isWhitespace(text.toString().charAt(at))) {
+            at++;
+        }
+        return at;
+    }
+
+    private final class Derivation {
+        private final ChatRequest request;
+        private final int index;
+        private final MarkedText prompt;
+
+        /** The prompt after the last text of a message. It consists of {@link #header} and {@link #block}. */
+        private final MarkedText tail;
+
+        private final String header;
+        private final String block;
+
+        Derivation(ChatRequest request, int index) {
+            this.request = request;
+            this.index = index;
+            this.prompt = render(request.messages().subList(0, index), true);
+            this.tail = prompt.from(prompt.endOfMessages());
+            Matcher found = PROMPT_BLOCK.matcher(tail.toString());
+            int start = tail.toString().contains("think>") && found.find() ? found.start() : tail.length();
+            this.header = tail.toString().substring(0, start);
+            this.block = tail.toString().substring(start);
+        }
+
+        Answer answer() {
+            ChatMessage message = request.messages().get(index);
+            MarkedText rest = block.contains(CLOSE) ? afterClosedBlock(message) : afterOpening(withReasoning(message));
+            int end = end(rest);
+            return new Answer(prompt, rest.cut(0, end), rest.from(end));
+        }
+
+        private MarkedText render(List<ChatMessage> messages, boolean isPrompt) {
+            return renderer.forTraining(new ChatRequest(messages, request.tools(), request.options()), isPrompt);
+        }
+
+        /** The rendering of a message as the last turn, after the header. */
+        private MarkedText turn(ChatMessage message) {
+            List<ChatMessage> messages = new ArrayList<>(request.messages().subList(0, index));
+            messages.add(message);
+            MarkedText all = render(messages, false);
+            int start = prompt.length() - block.length();
+            if (all.toString().regionMatches(0, prompt.toString(), 0, start)) {
+                return all.from(start);
+            }
+            // The template renders earlier messages differently once the answer follows them.
+            MarkedText rest = all.from(endOfContext(all));
+            if (!rest.toString().startsWith(header)) {
+                throw new UnlearnableAnswer("the answer does not continue its prompt", tail, rest);
+            }
+            return rest.from(header.length());
+        }
+
+        private int endOfContext(MarkedText all) {
+            int end = 0;
+            for (int at = 0;
+                    at < all.length() && MessagePart.message(all.marks().charAt(at)) != index;
+                    at++) {
+                end = all.marks().charAt(at) == MarkedText.TEMPLATE ? end : at + 1;
+            }
+            return end;
+        }
+
+        /** Thinking is off, so the model can generate no reasoning. */
+        private MarkedText afterClosedBlock(ChatMessage message) {
+            String content = message.content();
+            MarkedText turn = turn(message.withReasoning("")
+                    .withContent(
+                            content.contains(CLOSE)
+                                    ? Reasoning.split(content, true).answer()
+                                    : content));
+            return turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(EMPTY_BLOCK, turn);
+        }
+
+        /** A template gets the reasoning as the row has it, and then inside the text. If it drops both, the block is put back. */
+        private MarkedText withReasoning(ChatMessage message) {
+            MarkedText turn = turn(message);
+            if (hasReasoning(turn)) {
+                return turn;
+            }
+            if (!message.reasoning().isEmpty()) {
+                return withReasoning(message.withInlineReasoning());
+            }
+            int close = message.content().indexOf(CLOSE);
+            if (close < 0
+                    || (turn.toString().contains(CLOSE)
+                            && Reasoning.split(message.content(), true).text().isEmpty())) {
+                return turn;
+            }
+            MarkedText content = MessagePart.content(message, index);
+            int start = startOfText(turn);
+            MarkedText answer = withoutLeading(EMPTY_BLOCK, turn.from(start));
+            return MarkedText.joined(List.of(
+                    turn.cut(0, start),
+                    content.cut(0, skipBlanks(content, close + CLOSE.length())),
+                    answer.from(skipBlanks(answer, 0))));
+        }
+
+        /** The end of what the template writes before the text of any answer, such as a space or a role that the prompt lacks. */
+        private int startOfText(MarkedText turn) {
+            if (!block.isEmpty()) {
+                return 0;
+            }
+            MarkedText plain = turn(new ChatMessage("assistant", "."));
+            String lead =
+                    plain.toString().substring(0, Math.max(0, plain.marks().indexOf(MessagePart.CONTENT.mark(index))));
+            return turn.toString().startsWith(lead) && !lead.contains(CLOSE) ? lead.length() : 0;
+        }
+
+        private boolean hasReasoning(MarkedText turn) {
+            return turn.marks().indexOf(MessagePart.REASONING.mark(index)) >= 0;
+        }
+
+        /** If the prompt has opened the block, the model must close it, even where the row has no reasoning. */
+        private MarkedText afterOpening(MarkedText turn) {
+            if (block.isEmpty()) {
+                return turn;
+            }
+            MarkedText rest =
+                    turn.toString().startsWith(block) ? turn.from(block.length()) : withoutLeading(OPENING, turn);
+            int close = rest.toString().indexOf(CLOSE);
+            if (close >= 0) {
+                return rest.cut(0, close).plus(MarkedText.of(CLOSE)).plus(rest.from(close + CLOSE.length()));
+            }
+            return rest.length() < turn.length()
+                    ? rest
+                    : MarkedText.of(block.endsWith("\n") ? "\n" + CLOSE + "\n\n" : CLOSE)
+                            .plus(rest);
+        }
+
+        /** The position after the end token. Some templates end a call with another token than an ordinary answer. */
+        private int end(MarkedText rest) {
+            int said = endOf(rest, index);
+            if (said == 0 && !isOnlyReasoning()) {
+                throw unlearnable("the template omits the answer", rest);
+            }
+            List<MatchResult> tokens = renderer.tokens().ofTemplate(rest, 0, rest.length());
+            for (MatchResult token : tokens) {
+                if (token.group().equals(renderer.endToken())) {
+                    if (token.start() < said) {
+                        throw unlearnable("generation would stop at " + token.group() + " inside the answer", rest);
+                    }
+                    return token.end();
+                }
+            }
+            int end = tokens.isEmpty() ? 0 : tokens.get(tokens.size() - 1).end();
+            if (end == 0 || skipBlanks(rest, end) < rest.length()) {
+                throw unlearnable("the answer has no end token", rest);
+            }
+            return end;
+        }
+
+        private boolean isOnlyReasoning() {
+            return Reasoning.split(request.messages().get(index).text(), false)
+                    .answer()
+                    .isBlank();
+        }
+
+        private UnlearnableAnswer unlearnable(String reason, MarkedText rest) {
+            return new UnlearnableAnswer(reason, tail, tail.plus(rest));
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package org.steelworks.text.chat.sample;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/**
+ * Encodes a part of a sample as the continuation of the text before it. A tokenizer starts afresh at each special token, so only the
+ * text since the last one is encoded again. Safe for any thread.
+ */
+public final class PieceEncoder {
+    /** Characters in which a special token is looked for first. Most role headers are shorter. */
+    private static final int NEAR = 64;
+
+    private final Function<MarkedText, int[]> encoder;
+    private final SpelledTokens tokens;
+
+    /** SentencePiece tokenizers put a space before a text. A line feed before the text takes that space. */
+    private final MarkedText shield;
+
+    /** @param isJoined false if the whole text has a token that crosses the start of the piece, and thus other ids */
+    public record Piece(int[] ids, boolean isJoined) {}
+
+    public PieceEncoder(Function<MarkedText, int[]> encoder, SpelledTokens tokens) {
+        this.encoder = encoder;
+        this.tokens = tokens;
+        MarkedText letter = MarkedText.of("a");
+        MarkedText line = MarkedText.of("\n");
+        this.shield = after(line, letter)
+                        .filter(ids -> !Arrays.equals(ids, encoder.apply(letter)))
+                        .isPresent()
+                ? line
+                : MarkedText.of("");
+    }
+
+    /** The ids of the characters from one position up to another. */
+    public Piece encode(MarkedText text, int from, int to) {
+        if (from == to) {
+            return new Piece(new int[0], true);
+        }
+        MarkedText piece = text.cut(from, to);
+        return after(text.cut(lastToken(text, from), from), piece)
+                .map(ids -> new Piece(ids, true))
+                .orElseGet(() -> new Piece(after(shield, piece).orElseGet(() -> encoder.apply(piece)), false));
+    }
+
+    private int lastToken(MarkedText text, int before) {
+        for (long reach = NEAR; ; reach *= 8) {
+            List<MatchResult> found = tokens.ofTemplate(text, (int) Math.max(0, before - reach), before);
+            if (!found.isEmpty()) {
+                return found.get(found.size() - 1).start();
+            }
+            if (reach >= before) {
+                return 0;
+            }
+        }
+    }
+
+    private Optional<int[]> after(MarkedText before, MarkedText piece) {
+        if (before.length() == 0) {
+            return Optional.of(encoder.apply(piece));
+        }
+        int[] known = encoder.apply(before);
+        int[] all = encoder.apply(before.plus(piece));
+        int shared = Arrays.mismatch(known, all);
+        return shared < 0 || shared == known.length
+                ? Optional.of(Arrays.copyOfRange(all, known.length, all.length))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,103 @@
+package org.steelworks.text.chat.sample;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.MessagePart;
+import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ToolCall;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/** Finds the parts of a conversation that none of its samples has whole. White space does not count. Not thread-safe. */
+public final class TextCoverage {
+    private final ChatRequest request;
+
+    /** By mark, the largest number of characters that one sample has. */
+    private final int[] rendered;
+
+    /** A part that the template has dropped, wholly or partly. For calls, the text is their names. */
+    public record Omitted(String role, MessagePart part, String text) {}
+
+    /** @param request as the template got it, with fewer than {@link MessagePart#MAX_MESSAGES} messages */
+    public TextCoverage(ChatRequest request) {
+        this.request = request;
+        this.rendered = new int[MessagePart.CONTENT.mark(request.messages().size())];
+    }
+
+    /** Adds a sample or a prompt. */
+    public void add(MarkedText sample) {
+        int[] counts = new int[rendered.length];
+        String text = sample.toString();
+        String marks = sample.marks();
+        for (int at = 0; at < text.length(); at++) {
+            counts[marks.charAt(at)] += isVisible(text.charAt(at)) ? 1 : 0;
+        }
+        Arrays.setAll(rendered, mark -> Math.max(rendered[mark], counts[mark]));
+    }
+
+    public boolean omitsTools() {
+        return request.tools() != null && rendered[MessagePart.TOOLS] == 0;
+    }
+
+    /** Whether a sample has any text of this kind of part. */
+    public boolean has(MessagePart part) {
+        return IntStream.range(0, request.messages().size()).anyMatch(index -> rendered[part.mark(index)] > 0);
+    }
+
+    /** The omitted contents, reasoning and calls. */
+    public List<Omitted> omitted() {
+        List<Omitted> omitted = new ArrayList<>();
+        for (int index = 0; index < request.messages().size(); index++) {
+            ChatMessage message = request.messages().get(index);
+            Reasoning parts = message.reasoning().isEmpty()
+                            && message.role().equals("assistant")
+                            && message.content().contains(Reasoning.CLOSE)
+                    ? Reasoning.split(message.content(), true)
+                    : new Reasoning(message.reasoning(), message.content());
+            if (rendered[MessagePart.CONTENT.mark(index)] < visible(parts.answer())) {
+                omitted.add(new Omitted(message.role(), MessagePart.CONTENT, message.content()));
+            }
+            if (rendered[MessagePart.REASONING.mark(index)] < visible(parts.text())) {
+                omitted.add(new Omitted(message.role(), MessagePart.REASONING, parts.text()));
+            }
+            int calls = 0;
+            for (ToolCall call : message.calls()) {
+                calls += visible(call.name()) + visible(call.arguments());
+            }
+            if (rendered[MessagePart.CALLS.mark(index)] < calls) {
+                message.calls()
+                        .forEach(call -> omitted.add(new Omitted(message.role(), MessagePart.CALLS, call.name())));
+            }
+        }
+        return omitted;
+    }
+
+    private static int visible(JsonNode value) {
+        int count = value.isTextual() ? visible(value.textValue()) : 0;
+        for (JsonNode child : value) {
+            count += visible(child);
+        }
+        for (Map.Entry<String, JsonNode> field : value.properties()) {
+            count += visible(field.getKey());
+        }
+        return count;
+    }
+
+    private static int visible(String text) {
+        int count = 0;
+        for (int at = 0; at < text.length(); at++) {
+            count += isVisible(text.charAt(at)) ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** False for all that Python's {@code strip} removes. */
+    private static boolean isVisible(char c) {
+        return c > ' ' && (c < 0x85 || (c > 0x85 && !Character.isSpaceChar(c)));
+    }
+}

@@ -1,0 +1,18 @@
+package org.steelworks.text.chat.sample;
+
+import java.util.List;
+import org.steelworks.text.chat.template.value.MarkedText;
+
+/**
+ * The text of one training sample.
+ *
+ * @param targets in order. The text before each is exactly its prompt
+ */
+public record TextSample(MarkedText text, List<Span> targets) {
+    /** The characters from {@code start} up to {@code end}, which belong to the answer with the index {@code message}. */
+    public record Span(int message, int start, int end) {}
+
+    public TextSample {
+        targets = List.copyOf(targets);
+    }
+}
