@@ -56,7 +56,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String THINKING = "data.thinking=";
+    static final String THINKING = "data.thinking=";
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
 
     @Spec

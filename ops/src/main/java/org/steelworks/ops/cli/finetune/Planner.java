@@ -165,6 +165,10 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     private FinetuneRule documents(DataLayout layout) throws IOException {
+        if (settings.stream().anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING))) {
+            throw new IllegalArgumentException(
+                    "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
+        }
         DocumentSplit split = DocumentSplit.write(layout, folder.split());
         Path files = HubArguments.local(command, Path.of(request.model()), HubPart.TOKENIZER);
         if (!Files.exists(files.resolve("config.json"))) {

@@ -58,6 +58,12 @@ class FinetuneCommandTest {
     }
 
     @Test
+    void shouldRefuseThinkingThatTheTemplateLacks() throws IOException {
+        assertThat(finetune(20, "Say #,#", "--thinking", "on").err()).contains("no thinking to turn on");
+        assertThat(folder.resolve("out")).doesNotExist();
+    }
+
+    @Test
     void shouldNotReplaceAUsersFiles() throws IOException {
         Path own = Files.writeString(
                 Files.createDirectories(folder.resolve("out/split")).resolve("train.jsonl"), "mine");
