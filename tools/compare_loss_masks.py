@@ -4,7 +4,7 @@
 
 FOLDER holds *.jinja files, and tokenizer folders that have a chat template. A *.jinja file gets the quickstart's
 tokenizer, plus the special tokens that it spells. The conversations are generated from a seed. The exit code is 1 if
-a row differs silently. With --strict, it is also 1 if Steelworks refuses a row that transformers can render.
+a row differs silently. With --strict, it is also 1 if only one side refuses a row.
 Needs transformers and jinja2, but not PyTorch.
 """
 
@@ -115,6 +115,8 @@ class Rule:
         self.end = end[0] if end else None
         chat_ml = r"(?:<\|im_start\|>system\n(.*)<\|im_end\|>\n)?<\|im_start\|>user\nQ<\|im_end\|>\n"
         self.chat_ml = re.fullmatch(chat_ml, self.probe([user]))
+        if self.chat_ml and not self.render([user, answer], None, True).endswith("<|im_start|>assistant\n"):
+            self.chat_ml = None
 
     def render(self, messages: list[Json], tools: list[Json] | None, prompt: bool) -> str:
         options = {"tools": tools, "add_generation_prompt": prompt, "strftime_now": date(2000, 1, 1).strftime}
@@ -201,6 +203,8 @@ class Rule:
 
     def learnt(self, row: Json) -> Learnt:
         """The context and the target of each answer."""
+        # A template that fails on the tools has no expected result, although they could be written as text.
+        self.render([{"role": "user", "content": "Q"}], row.get("tools"), True)
         messages, tools = self.adapt(row)
         learnt = []
         for index, message in enumerate(messages):
@@ -264,7 +268,7 @@ def judge(rule: Rule, row: Json, ours: Learnt, report: str) -> tuple[str, str]:
     try:
         expected = rule.learnt(row)
     except (*TEMPLATE_ERRORS, IndexError) as error:
-        return ("DIFFERENT", f"transformers fails: {error}") if ours else ("refused by both", "")
+        return ("no reference", f"transformers fails: {error}") if ours else ("refused by both", "")
     if not ours:
         reasons = re.findall(r"^(?:first invalid record|steel): .*", report, re.MULTILINE)
         return ("refused", reasons[0]) if reasons else ("DIFFERENT", "the row is missing")
@@ -299,7 +303,8 @@ def main() -> int:
             if detail:
                 print(f"    {verdict}: {detail}")
     print(f"all rows: {dict(total)}")
-    return int(not total["equal"] or total["DIFFERENT"] > 0 or (options.strict and total["refused"] > 0))
+    one_sided = total["refused"] + total["no reference"]
+    return int(not total["equal"] or total["DIFFERENT"] > 0 or (options.strict and one_sided > 0))
 
 
 if __name__ == "__main__":

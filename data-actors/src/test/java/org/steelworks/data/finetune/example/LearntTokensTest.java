@@ -180,6 +180,15 @@ class LearntTokensTest {
     }
 
     @Test
+    void shouldRefuseATemplateThatOmitsTheAnswerAfterItsReasoning() throws IOException {
+        encode(
+                "{% for m in messages %}{{ m.content if m.role == 'user' }}{{ '<|im_end|>' if m.role != 'user' }}{% endfor %}",
+                "{'question': 'Q', 'answer': '<think>Hm.</think> A'}");
+
+        assertThat(refusal).contains("the template omits the answer");
+    }
+
+    @Test
     void shouldNotSplitForTheLastAnswerOrForAllTokens() throws IOException {
         requests.learn = Learn.LAST_ANSWER;
         assertThat(encode(InventedTemplate.BLOCK_IN_LAST.jinja, TWO_TURNS))

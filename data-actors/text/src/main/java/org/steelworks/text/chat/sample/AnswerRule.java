@@ -51,7 +51,7 @@ final class AnswerRule {
     }
 
     /** The position after the last character of a message, or 0. */
-    static int endOf(MarkedText text, int message) {
+    private static int endOf(MarkedText text, int message) {
         int end = text.length();
         while (end > 0 && MessagePart.message(text.marks().charAt(end - 1)) != message) {
             end--;
@@ -146,7 +146,7 @@ final class AnswerRule {
         /** A template gets the reasoning as the row has it, and then inside the text. If it drops both, the block is put back. */
         private MarkedText withReasoning(ChatMessage message) {
             MarkedText turn = turn(message);
-            if (hasReasoning(turn)) {
+            if (has(turn, MessagePart.REASONING)) {
                 return turn;
             }
             if (!message.reasoning().isEmpty()) {
@@ -159,11 +159,13 @@ final class AnswerRule {
                 return turn;
             }
             MarkedText content = MessagePart.content(message, index);
+            int end = close + CLOSE.length();
             int start = startOfText(turn);
             MarkedText answer = withoutLeading(EMPTY_BLOCK, turn.from(start));
             return MarkedText.joined(List.of(
                     turn.cut(0, start),
-                    content.cut(0, skipBlanks(content, close + CLOSE.length())),
+                    content.cut(0, end),
+                    MarkedText.of(message.content().substring(end, skipBlanks(content, end))),
                     answer.from(skipBlanks(answer, 0))));
         }
 
@@ -178,8 +180,8 @@ final class AnswerRule {
             return turn.toString().startsWith(lead) && !lead.contains(CLOSE) ? lead.length() : 0;
         }
 
-        private boolean hasReasoning(MarkedText turn) {
-            return turn.marks().indexOf(MessagePart.REASONING.mark(index)) >= 0;
+        private boolean has(MarkedText turn, MessagePart part) {
+            return turn.marks().indexOf(part.mark(index)) >= 0;
         }
 
         /** If the prompt has opened the block, the model must close it, even where the row has no reasoning. */
@@ -202,7 +204,7 @@ final class AnswerRule {
         /** The position after the end token. Some templates end a call with another token than an ordinary answer. */
         private int end(MarkedText rest) {
             int said = endOf(rest, index);
-            if (said == 0 && !isOnlyReasoning()) {
+            if (!has(rest, MessagePart.CONTENT) && !has(rest, MessagePart.CALLS) && !isOnlyReasoning()) {
                 throw unlearnable("the template omits the answer", rest);
             }
             List<MatchResult> tokens = renderer.tokens().ofTemplate(rest, 0, rest.length());
@@ -222,9 +224,8 @@ final class AnswerRule {
         }
 
         private boolean isOnlyReasoning() {
-            return Reasoning.split(request.messages().get(index).text(), false)
-                    .answer()
-                    .isBlank();
+            String text = request.messages().get(index).text();
+            return Reasoning.split(text, text.contains(CLOSE)).answer().isBlank();
         }
 
         private UnlearnableAnswer unlearnable(String reason, MarkedText rest) {
