@@ -100,7 +100,12 @@ public final class SubmitCommand implements Callable<Integer> {
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
         RecipeWarnings.print(read, id, status(client), spec.commandLine().getErr());
-        RecipePasses.ofJob(read).forEach(spec.commandLine().getErr()::println);
+        // only a new job has a report of its examples; a repeated key may name a job with the earlier default weights
+        if (key == null
+                || job.has("examples")
+                || WeightDefault.ofEarlierVersions(read).equals(read)) {
+            RecipePasses.ofJob(read).forEach(spec.commandLine().getErr()::println);
+        }
         return follow ? follow(client, id) : 0;
     }
 
