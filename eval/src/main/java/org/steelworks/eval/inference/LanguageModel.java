@@ -58,7 +58,7 @@ public final class LanguageModel implements AutoCloseable {
     /** Empty where it was not fine-tuned here. */
     private Optional<TrainedPrompt> trained = Optional.empty();
 
-    /** The chat template with thinking turned on or off; empty if the user chose neither. */
+    /** Replaces its own chat template, such as to turn thinking on or off. */
     private Optional<ChatTemplateText> switched = Optional.empty();
 
     private List<Integer> endTokens = List.of();
@@ -250,6 +250,11 @@ public final class LanguageModel implements AutoCloseable {
      */
     public ChatPrompt chat() throws IOException {
         return ChatPrompt.of(tokenizer(), chatTemplate());
+    }
+
+    /** Prompts it in the plain format from now on. Call this before another thread gets the model. */
+    public void usePlainFormat() throws IOException {
+        switched = Optional.of(TemplateRule.plain(tokenizer()));
     }
 
     /** The Jinja text of {@link #chat}; empty where neither training nor the tokenizer gives one. */

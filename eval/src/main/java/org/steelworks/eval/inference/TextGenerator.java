@@ -95,17 +95,32 @@ public record TextGenerator(LanguageModel model) {
     public Written answer(
             List<ChatMessage> conversation, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
             throws IOException {
-        return write(prompt(conversation), settings, pieces, cancelled);
+        int[] prompt = prompt(conversation);
+        Tokenizer words = model.tokenizer();
+        if (!TokenText.spacePrecedesAnswer(words, prompt)) {
+            return write(prompt, settings, pieces, cancelled);
+        }
+        StringBuilder text = new StringBuilder();
+        TextStream stream = new TextStream(words, TokenText.answering(words, prompt), pieces.andThen(text::append));
+        Written written = generate(prompt, settings, stream, cancelled);
+        return new Written(written.promptIds(), written.ids(), text.toString(), written.end());
     }
 
     /** Continues token ids. */
     public Written write(int[] prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
             throws IOException {
+        Generator.TokenListener listener =
+                model.hasTokenizer() ? new TextStream(model.tokenizer(), pieces) : Generator.TokenListener.ALL;
+        return generate(prompt, settings, listener, cancelled);
+    }
+
+    private Written generate(
+            int[] prompt, Settings settings, Generator.TokenListener listener, BooleanSupplier cancelled)
+            throws IOException {
         checkIds(prompt);
         Generator.Request request =
                 new Generator.Request(settings.maxNewTokens(), settings.sampling(), settings.stopIds());
-        Generator.TokenListener listener =
-                model.hasTokenizer() ? new TextStream(model.tokenizer(), pieces) : Generator.TokenListener.ALL;
+
         Completion completion = model.generate(prompt, request, listener, cancelled);
         int[] ids = completion.ids();
         if (listener instanceof TextStream stream) {

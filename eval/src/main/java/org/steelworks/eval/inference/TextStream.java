@@ -17,8 +17,12 @@ final class TextStream implements Generator.TokenListener {
     private final Consumer<String> pieces;
 
     TextStream(Tokenizer tokenizer, Consumer<String> pieces) {
+        this(tokenizer, new TokenText(tokenizer, true), pieces);
+    }
+
+    TextStream(Tokenizer tokenizer, TokenText text, Consumer<String> pieces) {
         this.tokenizer = tokenizer;
-        this.text = new TokenText(tokenizer, true);
+        this.text = text;
         this.pieces = pieces;
     }
 

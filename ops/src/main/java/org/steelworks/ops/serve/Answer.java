@@ -8,12 +8,14 @@ import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import org.steelworks.eval.inference.TokenText;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** All texts that one request asks for, from the moment they are wanted. */
 final class Answer {
@@ -51,12 +53,11 @@ final class Answer {
                 : order.reasoning().isPresent() ? model.reasoningTags() : Set.of();
         for (int number = 0; number < order.answers(); number++) {
             int[] prompt = order.prompts().get(number / order.wishes().choices());
-            boolean continues =
-                    !order.chat() && prompt.length > model.tokenizer().promptStartIn(prompt);
+
             choices.add(new Choice(
                     number,
                     model.tokenizer(),
-                    continues,
+                    textAfter(prompt),
                     stops,
                     tags,
                     order.wishes().stops(),
@@ -67,6 +68,15 @@ final class Answer {
         for (int number = 0; number < choices.size(); number++) {
             begin(number, seed + number % order.wishes().choices());
         }
+    }
+
+    /** The prompt decides whether a space before the first word is part of the text. */
+    private TokenText textAfter(int[] prompt) {
+        Tokenizer words = model.tokenizer();
+        if (order.chat()) {
+            return TokenText.answering(words, prompt);
+        }
+        return prompt.length > words.promptStartIn(prompt) ? TokenText.continuing(words) : new TokenText(words, true);
     }
 
     private void begin(int number, long seed) {

@@ -67,7 +67,7 @@ final class Choice implements WritingListener {
     /**
      * An answer that begins.
      *
-     * @param continues whether it continues a text, so that a space before its first word counts
+     * @param text decodes its tokens
      * @param stopIds tokens that end it and have no text
      * @param tagIds special tokens that keep their text, because they mark tool calls or reasoning
      * @param thoughts whether the reader wants to know of single tokens
@@ -76,7 +76,7 @@ final class Choice implements WritingListener {
     Choice(
             int number,
             Tokenizer tokenizer,
-            boolean continues,
+            TokenText text,
             Set<Integer> stopIds,
             Set<Integer> tagIds,
             List<String> stops,
@@ -89,7 +89,7 @@ final class Choice implements WritingListener {
         this.tagIds = tagIds;
         this.thoughts = thoughts;
         this.reader = reader;
-        this.text = continues ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true);
+        this.text = text;
         this.stops = new StopText(stops);
         this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInside()))
                 .orElse(null);

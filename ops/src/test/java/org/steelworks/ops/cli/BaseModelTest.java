@@ -81,7 +81,7 @@ class BaseModelTest {
         assertThat(text(row.path("ids")))
                 .isEqualTo(
                         "System: Be brief.\n\nUser: Tide?\n\nAssistant:" + call + "Tool: 4 m\n\nAssistant: High.</s>");
-        assertThat(text(row.path("labels"))).endsWith(" High.</s>");
+        assertThat(text(row.path("labels"))).isEqualTo(call + " High.</s>");
     }
 
     @Test

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.steelworks.eval.inference.TokenText;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.text.tokens.Tokenizer;
@@ -98,7 +99,15 @@ class ChoiceTest {
             }
             Pieces pieces = new Pieces();
             Choice choice = new Choice(
-                    0, tokenizer, number % 2 == 0, Set.of(4095), Set.of(), stops, true, Optional.empty(), pieces);
+                    0,
+                    tokenizer,
+                    number % 2 == 0 ? TokenText.continuing(tokenizer) : new TokenText(tokenizer, true),
+                    Set.of(4095),
+                    Set.of(),
+                    stops,
+                    true,
+                    Optional.empty(),
+                    pieces);
             boolean wanted = true;
             for (int i = 0; i < ids.length && wanted; i++) {
                 wanted = choice.onToken(

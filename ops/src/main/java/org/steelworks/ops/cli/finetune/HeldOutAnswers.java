@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
@@ -59,6 +60,9 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
         try (LanguageModel model = load(path, run)) {
+            if (kind.tunes() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
+                model.usePlainFormat();
+            }
             List<Integer> lengths = new ArrayList<>();
             for (ExampleSplit.Question question : questions) {
                 lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer())).length);
