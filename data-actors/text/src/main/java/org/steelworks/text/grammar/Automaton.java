@@ -1,13 +1,9 @@
 package org.steelworks.text.grammar;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -18,22 +14,18 @@ import java.util.stream.Stream;
  * first use and cached. The cache is emptied when it is full, which changes no result. Safe for any thread.
  */
 public final class Automaton {
-    private static final int BYTE_VALUES = 256;
     private static final long CACHE_BYTES = 8 << 20;
-    private static final int POSITION_BYTES = 96;
 
     /** All ways to continue a text. Each of them can be completed. */
     public static final class State {
         private final Set<Position> positions;
-        private final BitSet edges = new BitSet(BYTE_VALUES + 1);
+        private final BitSet edges;
         private State[] next;
         private BitSet tokens;
 
         private State(Set<Position> positions) {
             this.positions = positions;
-            edges.set(0);
-            edges.set(BYTE_VALUES);
-            positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markEdges(edges));
+            this.edges = Position.edges(positions);
         }
 
         /** Whether the text may end here. */
@@ -55,7 +47,7 @@ public final class Automaton {
 
     public Automaton(Grammar grammar, TokenTrie vocabulary) {
         this.vocabulary = vocabulary;
-        this.start = closure(new ArrayDeque<>(List.of(new Position(grammar, 0, Position.END))));
+        this.start = state(Position.start(grammar));
     }
 
     /** The state of the empty text. */
@@ -82,10 +74,24 @@ public final class Automaton {
     /** The ids of the tokens whose bytes may come next. The caller must not change the set. */
     public synchronized BitSet tokens(State state) {
         if (state.tokens == null) {
-            state.tokens = vocabulary.walk(state, this);
+            Set<Position> forgetful = Position.forgetful(state.positions);
+            state.tokens = forgetful.equals(state.positions)
+                    ? vocabulary.walk(state, this)
+                    : withCommas(state, tokens(state(forgetful)));
             cachedBytes += state.tokens.size() / Byte.SIZE;
         }
         return state.tokens;
+    }
+
+    /** Adds the tokens that a state allows and its forgetful form does not. */
+    private BitSet withCommas(State state, BitSet known) {
+        BitSet all = (BitSet) known.clone();
+        vocabulary.withComma().forEach((id, bytes) -> {
+            if (!all.get(id) && after(state, bytes).isPresent()) {
+                all.set(id);
+            }
+        });
+        return all;
     }
 
     /** The state after one byte, or null. The caller holds the lock. */
@@ -104,33 +110,19 @@ public final class Automaton {
             states.clear();
             cachedBytes = 0;
         }
-        Deque<Position> open = new ArrayDeque<>();
-        for (Position position : from.positions) {
-            Position after = position.isEnd() ? null : position.read(value);
-            if (after != null) {
-                open.push(after);
-            }
-        }
-        State to = open.isEmpty() ? dead : closure(open);
+        Set<Position> after = Position.after(from.positions, value);
+        State to = after == null ? dead : state(after);
         if (from.next == null) {
-            from.next = new State[BYTE_VALUES];
-            cachedBytes += BYTE_VALUES * Integer.BYTES;
+            from.next = new State[Position.BYTE_VALUES];
+            cachedBytes += Position.BYTE_VALUES * Integer.BYTES;
         }
         Arrays.fill(from.next, from.edges.previousSetBit(value), from.edges.nextSetBit(value + 1), to);
         return to;
     }
 
-    private State closure(Deque<Position> open) {
-        Set<Position> seen = new HashSet<>();
-        Set<Position> reading = new HashSet<>();
-        while (!open.isEmpty()) {
-            Position position = open.pop();
-            if (seen.add(position) && (position.isEnd() || position.expand(open))) {
-                reading.add(position);
-            }
-        }
+    private State state(Set<Position> reading) {
         return states.computeIfAbsent(reading, positions -> {
-            cachedBytes += (long) POSITION_BYTES * (positions.size() + 2);
+            cachedBytes += Position.bytes(positions);
             return new State(positions);
         });
     }

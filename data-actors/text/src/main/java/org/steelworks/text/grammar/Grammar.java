@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A regular language of byte strings, which is never empty. Immutable, and compared by identity, so parts can be shared. */
+/** A language of byte strings, which is never empty. Immutable, and compared by identity, so parts can be shared. */
 public final class Grammar {
     /** As the upper count of {@link #repeat}: no limit. */
     public static final int UNBOUNDED = Integer.MAX_VALUE;
@@ -18,7 +18,9 @@ public final class Grammar {
         SEQUENCE,
         CHOICE,
         REPEAT,
-        TEXT_UNTIL
+        TEXT_UNTIL,
+        SHARED,
+        COMPUTED
     }
 
     final Kind kind;
@@ -28,9 +30,17 @@ public final class Grammar {
     final int least;
 
     final int most;
+    /** The first state of a computed language. */
+    final Progress first;
+
     private final long shortest;
 
     private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int least, int most, long shortest) {
+        this(kind, parts, bytes, least, most, shortest, null);
+    }
+
+    private Grammar(Kind kind, List<Grammar> parts, byte[] bytes, int least, int most, long shortest, Progress first) {
+        this.first = first;
         this.kind = kind;
         this.parts = parts;
         this.bytes = bytes;
@@ -92,7 +102,17 @@ public final class Grammar {
         return new Grammar(Kind.TEXT_UNTIL, List.of(rest), bytes, 1, 1, bytes.length + rest.shortest);
     }
 
-    /** The length of the shortest text in bytes, or {@link Integer#MAX_VALUE} if that is less. */
+    /** A part that is read once for all options that reach it together. Nested unions would otherwise multiply positions. */
+    static Grammar shared(Grammar part) {
+        return new Grammar(Kind.SHARED, List.of(part), null, 0, 0, part.shortest);
+    }
+
+    /** A language whose states are computed while a text is read. */
+    static Grammar computed(Progress first, long shortest) {
+        return new Grammar(Kind.COMPUTED, List.of(), null, 0, 0, shortest, first);
+    }
+
+    /** A lower bound on the length of a text in bytes, which is at most {@link Integer#MAX_VALUE}. */
     long shortest() {
         return shortest;
     }

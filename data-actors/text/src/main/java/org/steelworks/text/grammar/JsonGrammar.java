@@ -12,8 +12,6 @@ import static org.steelworks.text.grammar.Grammar.sequence;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.IntStream;
 
 /** The syntax of JSON. White space and numbers are bounded, because a small model may otherwise never leave them. */
 public final class JsonGrammar {
@@ -23,8 +21,8 @@ public final class JsonGrammar {
     private static final int LONGEST_INDENT = 20;
     private static final Grammar SPACE = optional(literal(" "));
     private static final Grammar GAP = choice(SPACE, sequence(literal("\n"), repeat(oneOf(" \t"), 0, LONGEST_INDENT)));
-    private static final Grammar COMMA = sequence(literal(","), GAP);
-    private static final Grammar COLON = sequence(literal(":"), SPACE);
+    static final Grammar COMMA = sequence(literal(","), GAP);
+    static final Grammar COLON = sequence(literal(":"), SPACE);
     private static final Grammar QUOTE = literal("\"");
     private static final Grammar DIGIT = range('0', '9');
     private static final Grammar HEX = choice(DIGIT, range('a', 'f'), range('A', 'F'));
@@ -44,9 +42,6 @@ public final class JsonGrammar {
 
     /** Any object. */
     public static final Grammar OBJECT = map(VALUE);
-
-    /** The values of {@code format} for strings. */
-    static final Map<String, Grammar> FORMATS = formats();
 
     /** A member of an object. */
     record Member(Grammar key, Grammar value, boolean required) {}
@@ -81,49 +76,13 @@ public final class JsonGrammar {
         return value;
     }
 
-    private static Map<String, Grammar> formats() {
-        Grammar dash = literal("-");
-        Grammar colon = literal(":");
-        Grammar year = sequence(range('1', '9'), repeat(DIGIT, 3, 3));
-        Grammar leapYear = sequence(
-                range('1', '9'), DIGIT, twoDigits(IntStream.rangeClosed(1, 24).map(i -> 4 * i)));
-        Grammar leapCentury = sequence(twoDigits(IntStream.rangeClosed(3, 24).map(i -> 4 * i)), literal("00"));
-        Grammar monthAndDay = choice(
-                sequence(twoDigits(IntStream.of(1, 3, 5, 7, 8, 10, 12)), dash, twoDigits(1, 31)),
-                sequence(twoDigits(IntStream.of(4, 6, 9, 11)), dash, twoDigits(1, 30)),
-                sequence(literal("02-"), twoDigits(1, 28)));
-        Grammar date =
-                choice(sequence(year, dash, monthAndDay), sequence(choice(leapYear, leapCentury), literal("-02-29")));
-        Grammar clock = sequence(twoDigits(0, 23), colon, twoDigits(0, 59));
-        // some validators refuse -00:00
-        Grammar offsetHours = choice(sequence(literal("+"), twoDigits(0, 14)), sequence(dash, twoDigits(1, 12)));
-        Grammar time = sequence(
-                clock,
-                colon,
-                twoDigits(0, 59),
-                optional(sequence(literal("."), repeat(DIGIT, 1, 6))),
-                choice(literal("Z"), sequence(offsetHours, colon, twoDigits(0, 59))));
-        Grammar uuid =
-                sequence(repeat(HEX, 8, 8), repeat(sequence(dash, repeat(HEX, 4, 4)), 3, 3), dash, repeat(HEX, 12, 12));
-        return Map.of(
-                "date", sequence(QUOTE, date, QUOTE),
-                "time", sequence(QUOTE, time, QUOTE),
-                "date-time", sequence(QUOTE, date, literal("T"), time, QUOTE),
-                "uuid", sequence(QUOTE, uuid, QUOTE));
-    }
-
-    private static Grammar twoDigits(int least, int most) {
-        return twoDigits(IntStream.rangeClosed(least, most));
-    }
-
-    private static Grammar twoDigits(IntStream values) {
-        return choice(values.mapToObj(value -> literal((value < 10 ? "0" : "") + value))
-                .toList());
+    static Grammar quoted(Grammar content) {
+        return sequence(QUOTE, content, QUOTE);
     }
 
     /** A string with a number of code points. */
     static Grammar string(int least, int most) {
-        return sequence(QUOTE, repeat(CHARACTER, least, most), QUOTE);
+        return quoted(repeat(CHARACTER, least, most));
     }
 
     /**
@@ -173,7 +132,7 @@ public final class JsonGrammar {
                 : enclosed("{", choice(starts), members.stream().noneMatch(Member::required), "}");
     }
 
-    private static Grammar enclosed(String open, Grammar content, boolean canBeEmpty, String close) {
+    static Grammar enclosed(String open, Grammar content, boolean canBeEmpty, String close) {
         Grammar filled = sequence(GAP, content, GAP);
         return sequence(literal(open), canBeEmpty ? optional(filled) : filled, literal(close));
     }

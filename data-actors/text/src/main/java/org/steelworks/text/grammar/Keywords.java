@@ -1,25 +1,37 @@
 package org.steelworks.text.grammar;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.steelworks.text.grammar.StringSchemas.Condition;
 
 /** The supported keywords of JSON Schema, and how the keywords of two schemas combine. */
 final class Keywords {
-    static final List<String> OBJECTS = List.of("properties", "additionalProperties", "required");
-    static final List<String> ARRAYS = List.of("items", "prefixItems", "minItems", "maxItems");
-    static final List<String> STRINGS = List.of("minLength", "maxLength", "format");
-    static final List<String> NUMBERS = List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum");
+    static final List<String> OBJECTS = List.of(
+            "properties",
+            "additionalProperties",
+            "required",
+            "propertyNames",
+            "patternProperties",
+            "minProperties",
+            "maxProperties");
+    static final List<String> ARRAYS = List.of("items", "prefixItems", "minItems", "maxItems", "uniqueItems");
+    static final List<String> STRINGS = List.of("minLength", "maxLength", "format", "pattern");
+    static final List<String> NUMBERS =
+            List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf");
 
     private static final List<String> GENERAL = List.of("type", "enum", "const", "$ref", "allOf", "anyOf", "oneOf");
     /** These depend on their neighbours, so they cannot move into another schema that has one of them. */
     private static final List<String> STRUCTURAL =
-            List.of("properties", "additionalProperties", "items", "prefixItems");
+            List.of("properties", "additionalProperties", "patternProperties", "items", "prefixItems");
 
     private static final Set<String> ANNOTATIONS = Set.of(
             "title",
@@ -34,45 +46,164 @@ final class Keywords {
             "discriminator",
             "$schema",
             "$id",
+            "id",
+            "contentEncoding",
+            "contentMediaType",
             "$comment",
             "$defs",
             "definitions");
+
+    /** Pydantic writes its own names for the bounds of a union or of a type with a validator. */
+    private static final Map<String, String> ALIASES =
+            Map.of("ge", "minimum", "le", "maximum", "gt", "exclusiveMinimum", "lt", "exclusiveMaximum");
+
+    /** The value of {@code pattern} in a merged schema. */
+    private record Conditions(List<Condition> all) {}
 
     private Keywords() {}
 
     /** A copy of a schema with only the keywords that restrict a value. Refuses those that are not supported. */
     static ObjectNode restricting(JsonNode schema, String place) {
-        if (schema.equals(BooleanNode.FALSE)) {
-            throw RefusedSchema.unsatisfiable(place, "it is false");
+        JsonNode not = schema.path("not");
+        if (schema.equals(BooleanNode.FALSE) || not.booleanValue() || (not.isObject() && not.isEmpty())) {
+            throw RefusedSchema.unsatisfiable(place, "it allows no value");
         }
         if (!schema.isObject() && !schema.isBoolean()) {
             throw RefusedSchema.invalid(place, "a schema, which is an object");
         }
         ObjectNode kept = JsonNodeFactory.instance.objectNode();
         for (Map.Entry<String, JsonNode> field : schema.properties()) {
-            String name = field.getKey();
-            boolean neutral = name.equals("uniqueItems") && field.getValue().equals(BooleanNode.FALSE);
+            String name = standardName(field.getKey(), schema);
+            if (name.equals("additionalItems")
+                    || (name.equals("uniqueItems") && field.getValue().equals(BooleanNode.FALSE))) {
+                continue;
+            }
             if (Stream.of(GENERAL, OBJECTS, ARRAYS, STRINGS, NUMBERS).anyMatch(group -> group.contains(name))) {
                 kept.set(name, field.getValue());
-            } else if (!neutral && !ANNOTATIONS.contains(name) && !name.startsWith("x-")) {
+            } else if (!ANNOTATIONS.contains(name) && !name.startsWith("x-")) {
                 throw RefusedSchema.unsupported(place, name, ": remove it, and check the answer in the client");
             }
         }
         return kept;
     }
 
+    /** The name of a keyword in draft 2020-12. Draft 7 writes a tuple with items and additionalItems. */
+    private static String standardName(String name, JsonNode schema) {
+        if (schema.path("items").isArray()
+                && !schema.has("prefixItems")
+                && (name.equals("items") || name.equals("additionalItems"))) {
+            return name.equals("items") ? "prefixItems" : "items";
+        }
+        return ALIASES.containsKey(name) && schema.get(name).isNumber() && !schema.has(ALIASES.get(name))
+                ? ALIASES.get(name)
+                : name;
+    }
+
     /** One schema that requires both {@code inner} and the keywords {@code outer} that stand next to its {@code keyword}. */
     static ObjectNode merged(ObjectNode outer, JsonNode inner, String keyword, String place) {
         ObjectNode merged = restricting(inner, place);
         boolean structured = hasAny(merged, STRUCTURAL);
+        boolean joinable = hasOnlyProperties(merged) && hasOnlyProperties(outer);
         for (Map.Entry<String, JsonNode> field : outer.properties()) {
-            JsonNode own = merged.replace(field.getKey(), field.getValue());
-            if ((own != null && !own.equals(field.getValue())) || (structured && STRUCTURAL.contains(field.getKey()))) {
+            String name = field.getKey();
+            JsonNode own = merged.get(name);
+            JsonNode both = own == null || own.equals(field.getValue())
+                    ? field.getValue()
+                    : both(name, field.getValue(), own, place);
+            if (both == null || (structured && !joinable && STRUCTURAL.contains(name))) {
                 throw RefusedSchema.unsupported(
-                        place, keyword, " where '" + field.getKey() + "' next to it overlaps it: write one schema");
+                        place, keyword, " where '" + name + "' next to it overlaps it: write one schema");
             }
+            merged.set(name, both);
         }
         return merged;
+    }
+
+    private static boolean hasOnlyProperties(JsonNode schema) {
+        return schema.path("properties").isObject()
+                && STRUCTURAL.stream().filter(schema::has).count() == 1;
+    }
+
+    /** The value of a keyword that requires both given values, or null if none is known. */
+    private static JsonNode both(String name, JsonNode one, JsonNode other, String place) {
+        if (one.isNumber() && other.isNumber() && name.matches("(min|max|exclusive).*")) {
+            boolean greater = Double.isFinite(one.doubleValue() - other.doubleValue())
+                    ? one.decimalValue().compareTo(other.decimalValue()) > 0
+                    : one.doubleValue() > other.doubleValue();
+            return greater == (name.startsWith("min") || name.equals("exclusiveMinimum")) ? one : other;
+        }
+        return switch (name) {
+            case "pattern" ->
+                pattern(Stream.of(one, other)
+                        .flatMap(value -> conditions(value, place).stream())
+                        .distinct()
+                        .toList());
+            case "type" -> commonTypes(one, other, place);
+            case "required", "allOf" ->
+                one instanceof ArrayNode first && other instanceof ArrayNode second
+                        ? first.arrayNode().addAll(first).addAll(second)
+                        : null;
+            case "properties" -> {
+                ObjectNode all = JsonNodeFactory.instance.objectNode();
+                Stream.of(one, other)
+                        .flatMap(properties -> properties.properties().stream())
+                        .forEach(field -> all.set(
+                                field.getKey(),
+                                all.has(field.getKey())
+                                        ? allOf(List.of(all.get(field.getKey()), field.getValue()))
+                                        : field.getValue()));
+                yield all;
+            }
+            default -> null;
+        };
+    }
+
+    private static JsonNode commonTypes(JsonNode one, JsonNode other, String place) {
+        ArrayNode common = JsonNodeFactory.instance.arrayNode();
+        typeNames(one).stream().filter(typeNames(other)::contains).forEach(common::add);
+        if (common.isEmpty()) {
+            throw RefusedSchema.unsatisfiable(place, "it requires two different types");
+        }
+        return common;
+    }
+
+    private static Set<String> typeNames(JsonNode type) {
+        Set<String> names = new LinkedHashSet<>();
+        (type.isArray() ? type : List.of(type)).forEach(name -> names.add(name.asText()));
+        if (names.contains("number")) {
+            names.add("integer");
+        }
+        return names;
+    }
+
+    static JsonNode allOf(List<JsonNode> schemas) {
+        ObjectNode all = JsonNodeFactory.instance.objectNode();
+        all.putArray("allOf").addAll(schemas);
+        return schemas.size() == 1 ? schemas.get(0) : all;
+    }
+
+    /** A value of {@code pattern} that stands for several conditions. */
+    static JsonNode pattern(List<Condition> conditions) {
+        return new POJONode(new Conditions(conditions));
+    }
+
+    /** What a value of {@code pattern} requires; nothing if it is missing. */
+    static List<Condition> conditions(JsonNode pattern, String place) {
+        if (pattern instanceof POJONode node && node.getPojo() instanceof Conditions conditions) {
+            return conditions.all;
+        }
+        if (!pattern.isTextual() && !pattern.isMissingNode()) {
+            throw RefusedSchema.invalid(place + "/pattern", "a string");
+        }
+        return pattern.isTextual() ? List.of(new Condition(pattern.textValue(), true)) : List.of();
+    }
+
+    static int size(ObjectNode schema, String keyword, int absent, String place) {
+        JsonNode value = schema.get(keyword);
+        if (value != null && !(value.canConvertToExactIntegral() && value.doubleValue() >= 0)) {
+            throw RefusedSchema.invalid(place + "/" + keyword, "a whole number of at least 0");
+        }
+        return value == null ? absent : (int) Math.min(value.doubleValue(), Grammar.UNBOUNDED);
     }
 
     static boolean hasAny(JsonNode schema, List<String> names) {

@@ -23,24 +23,77 @@ final class NumberRange {
 
     static final int DECIMALS = 15;
 
+    /** Numbers with this many digits stay different when a client reads them as doubles. */
+    private static final int EXACT_DIGITS = 15;
+
     private static final Grammar DIGIT = range('0', '9');
 
     private final int decimals;
     private BigInteger least;
     private BigInteger most;
+    /** Null unless the numbers are {@link Multiples}. */
+    private BigInteger step;
 
     /** All integers, or all numbers, within the limits of digits. */
-    NumberRange(boolean integers) {
+    private NumberRange(boolean integers) {
         decimals = integers ? 0 : DECIMALS;
         most = BigInteger.TEN.pow(DIGITS + decimals).subtract(BigInteger.ONE);
         least = most.negate();
     }
 
-    void atLeast(JsonNode bound, boolean exclusive) {
+    /**
+     * The numbers that a schema allows.
+     *
+     * @param exact whether numbers that differ must also differ as doubles
+     */
+    static Grammar compile(JsonNode schema, boolean integers, boolean exact, String place) {
+        NumberRange range = new NumberRange(integers);
+        range.step = exact && !integers ? BigInteger.ONE : null;
+        for (String keyword : Keywords.NUMBERS) {
+            JsonNode bound = schema.get(keyword);
+            if (bound == null) {
+                continue;
+            }
+            if (!bound.isNumber()) {
+                throw RefusedSchema.invalid(place + "/" + keyword, "a number");
+            }
+            if (keyword.equals("multipleOf")) {
+                range.multipleOf(value(bound), place);
+            } else if (keyword.endsWith("inimum")) {
+                range.atLeast(bound, keyword.startsWith("exclusive"));
+            } else {
+                range.atMost(bound, keyword.startsWith("exclusive"));
+            }
+        }
+
+        String kind = integers
+                ? "integer of at most " + DIGITS + " digits"
+                : "number of at most "
+                        + (range.step == null
+                                ? DIGITS + " digits and " + DECIMALS + " decimals"
+                                : EXACT_DIGITS + " digits");
+        return range.grammar()
+                .orElseThrow(() -> RefusedSchema.unsatisfiable(
+                        place,
+                        "no " + kind + " lies between its minimum and maximum"
+                                + (schema.has("multipleOf") ? " and meets multipleOf" : "")));
+    }
+
+    private void multipleOf(BigDecimal factor, String place) {
+        if (factor.doubleValue() <= 0) {
+            throw RefusedSchema.invalid(place + "/multipleOf", "greater than 0");
+        }
+        // the smallest whole number of units that the factor divides
+        BigDecimal units = factor.movePointRight(decimals);
+        units = units.setScale(Math.max(0, units.scale()));
+        step = units.unscaledValue().divide(units.unscaledValue().gcd(BigInteger.TEN.pow(units.scale())));
+    }
+
+    private void atLeast(JsonNode bound, boolean exclusive) {
         least = least.max(units(value(bound), exclusive));
     }
 
-    void atMost(JsonNode bound, boolean exclusive) {
+    private void atMost(JsonNode bound, boolean exclusive) {
         most = most.min(units(value(bound).negate(), exclusive).negate());
     }
 
@@ -62,21 +115,25 @@ final class NumberRange {
     }
 
     /** Empty if no number lies between the bounds. */
-    Optional<Grammar> grammar() {
+    private Optional<Grammar> grammar() {
         if (least.compareTo(most) > 0) {
             return Optional.empty();
         }
         List<Grammar> signs = new ArrayList<>();
         if (most.signum() >= 0) {
-            signs.add(unsigned(least.max(BigInteger.ZERO), most));
+            unsigned(least.max(BigInteger.ZERO), most).ifPresent(signs::add);
         }
         if (least.signum() < 0) {
-            signs.add(sequence(literal("-"), unsigned(most.negate().max(BigInteger.ONE), least.negate())));
+            unsigned(most.negate().max(BigInteger.ONE), least.negate())
+                    .ifPresent(digits -> signs.add(sequence(literal("-"), digits)));
         }
-        return Optional.of(choice(signs));
+        return signs.isEmpty() ? Optional.empty() : Optional.of(choice(signs));
     }
 
-    private Grammar unsigned(BigInteger from, BigInteger to) {
+    private Optional<Grammar> unsigned(BigInteger from, BigInteger to) {
+        if (step != null) {
+            return new Multiples(from, to, step, decimals, decimals == 0 ? DIGITS : EXACT_DIGITS).grammar();
+        }
         String low = padded(from);
         String high = padded(to);
         List<Grammar> lengths = new ArrayList<>();
@@ -85,7 +142,7 @@ final class NumberRange {
                     length == low.length() ? low : "1" + "0".repeat(length - 1),
                     length == high.length() ? high : "9".repeat(length)));
         }
-        return choice(lengths);
+        return Optional.of(choice(lengths));
     }
 
     private String padded(BigInteger units) {

@@ -1,35 +1,147 @@
 package org.steelworks.text.grammar;
 
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** One way to continue a text: a place within a part of a grammar, and what follows that part. Immutable. */
 final class Position {
     /** The end of the grammar. */
     static final Position END = new Position(Grammar.EMPTY, 0, null);
 
+    /** Allows no byte and no end. Only forgetful positions lead here; see {@link Distinct.InKey}. */
+    static final Position STUCK = new Position((then, into) -> {}, END);
+
+    static final int BYTE_VALUES = 256;
+
+    private static final int POSITION_BYTES = 96;
+    private static final int KEY_BYTES = 40;
+
     private final Grammar part;
     /** How many bytes, parts or repetitions are done. */
     private final int done;
 
+    /** The state within a computed language, which replaces the part; otherwise null. */
+    private final Progress progress;
+
     private final Position then;
     private final int hash;
+    /** The size of the innermost set of earlier keys, of which this position may hold its own copy. */
+    private final int usedKeys;
 
     Position(Grammar part, int done, Position then) {
+        this(part, done, null, then);
+    }
+
+    Position(Progress progress, Position then) {
+        this(Grammar.EMPTY, 0, progress, then);
+    }
+
+    private Position(Grammar part, int done, Progress progress, Position then) {
+        this.progress = progress;
         this.part = part;
         this.done = done;
         this.then = then;
-        int mixed = (System.identityHashCode(part) + 31 * done + (then == null ? 0 : then.hash)) * 0x9e3779b1;
+        this.usedKeys = progress == null && then != null ? then.usedKeys : Distinct.usedKeys(progress);
+        int mixed = (System.identityHashCode(part)
+                        + 31 * done
+                        + Objects.hashCode(progress)
+                        + (then == null ? 0 : then.hash))
+                * 0x9e3779b1;
         this.hash = mixed ^ mixed >>> 15;
     }
 
-    boolean isEnd() {
+    /** The positions of the empty text. */
+    static Set<Position> start(Grammar grammar) {
+        return closure(new ArrayDeque<>(List.of(new Position(grammar, 0, END))));
+    }
+
+    /** The positions after a byte, or null if none can read it. */
+    static Set<Position> after(Set<Position> positions, int value) {
+        Deque<Position> open = new ArrayDeque<>();
+        for (Position position : positions) {
+            Position after = position.isEnd() ? null : position.read(value);
+            if (after != null) {
+                open.push(after);
+            }
+        }
+        return open.isEmpty() ? null : closure(open);
+    }
+
+    /** Expands positions until each reads a byte or is the end. */
+    private static Set<Position> closure(Deque<Position> open) {
+        Set<Position> seen = new HashSet<>();
+        Set<Position> reading = new HashSet<>();
+        Map<Grammar, List<Position>> shared = new HashMap<>();
+        while (!open.isEmpty()) {
+            Position position = open.pop();
+            if (seen.add(position) && (position.isEnd() || position.expand(open, shared))) {
+                reading.add(position);
+            }
+            if (open.isEmpty()) {
+                shared.forEach((part, followers) -> open.push(new Position(part, 0, anyOf(followers))));
+                shared.clear();
+            }
+        }
+        return reading;
+    }
+
+    private static Position anyOf(List<Position> options) {
+        return options.size() == 1 ? options.get(0) : new Position((then, into) -> into.addAll(options), END);
+    }
+
+    /** The bounds of the ranges of byte values within which {@link #after} gives one result. */
+    static BitSet edges(Set<Position> positions) {
+        BitSet edges = new BitSet(BYTE_VALUES + 1);
+        edges.set(0);
+        edges.set(BYTE_VALUES);
+        positions.stream().filter(position -> !position.isEnd()).forEach(position -> position.markEdges(edges));
+        return edges;
+    }
+
+    /** Positions that allow the same texts without a comma, and no more texts with one; see {@link Distinct.InKey}. */
+    static Set<Position> forgetful(Set<Position> positions) {
+        return positions.stream()
+                .map(position -> position.progress instanceof Distinct.InKey key
+                        ? new Position(key.forgetful(), position.then)
+                        : position)
+                .collect(Collectors.toSet());
+    }
+
+    /** An estimate of the memory that positions hold. */
+    static long bytes(Set<Position> positions) {
+        long bytes = (long) POSITION_BYTES * (positions.size() + 2);
+        int keys = 0;
+        for (Position position : positions) {
+            bytes += position.progress instanceof Distinct.InKey key ? key.bytes() : 0;
+            keys = Math.max(keys, position.usedKeys);
+        }
+        return bytes + (long) KEY_BYTES * keys;
+    }
+
+    private boolean isEnd() {
         return then == null;
     }
 
     /** Adds the positions that follow without reading a byte, and returns whether this one reads a byte. */
-    boolean expand(Deque<Position> into) {
+    private boolean expand(Deque<Position> into, Map<Grammar, List<Position>> shared) {
+        if (progress != null) {
+            progress.expand(then, into);
+            return progress instanceof Distinct.InKey key && key.reads();
+        }
         switch (part.kind) {
+            case COMPUTED -> into.push(new Position(part.first, then));
+            case SHARED ->
+                shared.computeIfAbsent(part.parts.get(0), inner -> new ArrayList<>())
+                        .add(then);
             case SEQUENCE -> {
                 int left = part.parts.size() - done;
                 into.push(
@@ -68,7 +180,11 @@ final class Position {
     }
 
     /** The position after a byte, or null if the byte does not fit. */
-    Position read(int value) {
+    private Position read(int value) {
+        if (progress instanceof Distinct.InKey key) {
+            Progress next = key.read(value);
+            return next == null ? null : new Position(next, then);
+        }
         if (part.kind == Grammar.Kind.BYTE) {
             return value >= part.least && value <= part.most ? then : null;
         }
@@ -83,7 +199,11 @@ final class Position {
     }
 
     /** Marks the byte values at which the result of {@link #read} may differ from that of the value before. */
-    void markEdges(BitSet edges) {
+    private void markEdges(BitSet edges) {
+        if (progress instanceof Distinct.InKey key) {
+            key.markEdges(edges);
+            return;
+        }
         if (part.kind == Grammar.Kind.BYTE) {
             edges.set(part.least);
             edges.set(part.most + 1);
@@ -110,7 +230,12 @@ final class Position {
         Position mine = this;
         Position theirs = that;
         while (mine != theirs) {
-            if (mine == null || theirs == null || mine.part != theirs.part || mine.done != theirs.done) {
+            if (mine == null
+                    || theirs == null
+                    || mine.hash != theirs.hash
+                    || mine.part != theirs.part
+                    || mine.done != theirs.done
+                    || !Objects.equals(mine.progress, theirs.progress)) {
                 return false;
             }
             mine = mine.then;

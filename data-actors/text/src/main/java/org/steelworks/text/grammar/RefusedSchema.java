@@ -1,5 +1,8 @@
 package org.steelworks.text.grammar;
 
+import java.util.Optional;
+import java.util.function.Supplier;
+
 /** A JSON Schema cannot constrain an answer. The message gives the place in the schema, the reason and a remedy. */
 public final class RefusedSchema extends RuntimeException {
     /** Why a schema is refused. */
@@ -12,6 +15,8 @@ public final class RefusedSchema extends RuntimeException {
         UNSATISFIABLE
     }
 
+    private static final int LONGEST_QUOTE = 200;
+
     private final Reason reason;
 
     private RefusedSchema(Reason reason, String message) {
@@ -22,6 +27,31 @@ public final class RefusedSchema extends RuntimeException {
     static RefusedSchema unsupported(String place, String keyword, String advice) {
         return new RefusedSchema(
                 Reason.UNSUPPORTED, "the keyword '" + keyword + "' at " + place + " is not supported" + advice);
+    }
+
+    static RefusedSchema pattern(String place, String pattern, String why) {
+        return unsupported(
+                place,
+                "pattern",
+                " with " + quoted(pattern) + ", which " + why + ": simplify it, or check it in the client");
+    }
+
+    /** The start of a user's text, for a message. */
+    static String quoted(String text) {
+        boolean fits = text.codePointCount(0, text.length()) <= LONGEST_QUOTE;
+        return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, LONGEST_QUOTE)) + "...") + "'";
+    }
+
+    /** The grammar of a part that may be left out; empty if it is unsatisfiable. */
+    static Optional<Grammar> ifSatisfiable(Supplier<Grammar> compile) {
+        try {
+            return Optional.of(compile.get());
+        } catch (RefusedSchema e) {
+            if (e.reason != Reason.UNSATISFIABLE) {
+                throw e;
+            }
+            return Optional.empty();
+        }
     }
 
     static RefusedSchema tooLarge(String what) {

@@ -7,16 +7,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -25,28 +25,33 @@ import java.util.stream.IntStream;
  * expanded. Not safe for several threads.
  */
 public final class SchemaCompiler {
-    private static final int MOST_SCHEMAS = 5000;
-    private static final int MOST_ENTRIES = 50_000;
-    private static final int MOST_CHARACTERS = 250_000;
     private static final int MOST_BRANCHES = 256;
     private static final int DEEPEST = 100;
-    private static final Pattern PERCENT_ESCAPE = Pattern.compile("%([0-7]\\p{XDigit})");
+    /** Each level of sets multiplies the search for an item that is new. */
+    private static final int DEEPEST_SETS = 2;
+
     private static final List<String> TYPES =
             List.of("object", "array", "string", "number", "integer", "boolean", "null");
 
-    /** The targets of the references that are being expanded. */
-    private final Set<JsonNode> expanding = Collections.newSetFromMap(new IdentityHashMap<>());
+    private static final List<String> SCALARS = List.of("string", "number", "boolean", "null");
 
-    private JsonNode root;
-    private int schemas;
-    private int entries;
-    private int characters;
+    private record NumberKey(List<JsonNode> keywords, boolean integers, boolean inSet) {}
+
+    final Budget budget = new Budget();
+    final StringSchemas strings = new StringSchemas(budget);
+
+    private final Map<NumberKey, Grammar> numbers = new HashMap<>();
+    /** The order of the property names within the current set. */
+    private final Map<String, Integer> ranks = new HashMap<>();
+
+    private References references;
+    private int sets;
     private int depth;
 
     /**
      * The grammar of a schema.
      *
-     * @throws RefusedSchema if it is invalid, unsupported, recursive, too large or unsatisfiable
+     * @throws RefusedSchema if it is invalid, unsupported, too large or unsatisfiable
      */
     public Grammar compile(JsonNode schema) {
         return compile(schema, JsonNodeFactory.instance.objectNode());
@@ -65,29 +70,25 @@ public final class SchemaCompiler {
     }
 
     private Grammar compile(JsonNode schema, ObjectNode also) {
-        root = schema;
-        expanding.clear();
-        expanding.add(schema);
-        Grammar grammar = value(Keywords.merged(also, schema, "type", "#"), "#");
-        if (grammar.shortest() > MOST_CHARACTERS) {
-            throw RefusedSchema.tooLarge("its shortest value has more than " + MOST_CHARACTERS + " bytes");
+        references = new References(schema, budget, this::value);
+        Grammar grammar = references.unrolled(() -> value(Keywords.merged(also, schema, "type", "#"), "#"));
+        if (grammar.shortest() > Budget.MOST_CHARACTERS) {
+            throw RefusedSchema.tooLarge("its shortest value has more than " + Budget.MOST_CHARACTERS + " bytes");
         }
         return grammar;
     }
 
-    private Grammar value(JsonNode given, String place) {
-        if (++schemas > MOST_SCHEMAS) {
-            throw RefusedSchema.tooLarge("it has more than " + MOST_SCHEMAS + " subschemas, with each $ref expanded");
-        }
+    Grammar value(JsonNode given, String place) {
+        budget.countSchema();
         if (depth >= DEEPEST) {
             throw RefusedSchema.tooLarge("it is nested more than " + DEEPEST + " levels deep");
         }
-        count(given);
+        budget.count(given);
         ObjectNode schema = Keywords.restricting(given, place);
         depth++;
         try {
             if (schema.has("$ref")) {
-                return reference(schema, place);
+                return references.follow(schema, inSet(), place);
             }
             for (String keyword : List.of("allOf", "anyOf", "oneOf")) {
                 if (schema.has(keyword)) {
@@ -97,51 +98,26 @@ public final class SchemaCompiler {
             if (schema.has("const") || schema.has("enum")) {
                 return listed(schema, place);
             }
-            return schema.isEmpty() ? JsonGrammar.VALUE : any(types(schema, place), type -> typed(schema, type, place));
+            return schema.isEmpty() && !inSet()
+                    ? JsonGrammar.VALUE
+                    : any(types(schema, place), type -> typed(schema, type, place));
         } finally {
             depth--;
         }
     }
 
-    /** Charges for the entries of a list or an object before they are read. */
-    private JsonNode count(JsonNode container) {
-        entries += container.size();
-        if (entries > MOST_ENTRIES) {
-            throw RefusedSchema.tooLarge("it has more than " + MOST_ENTRIES + " keywords, properties and enum values");
-        }
-        return container;
+    /** Whether the current value is part of a set's item. Equal values must then have the same {@link NormalText}. */
+    boolean inSet() {
+        return sets > 0;
     }
 
-    private Grammar reference(ObjectNode schema, String place) {
-        String reference = schema.remove("$ref").asText();
-        JsonNode target = target(reference, place);
-        if (!expanding.add(target)) {
-            throw RefusedSchema.unsupported(
-                    place, "$ref", " in a recursive schema (" + reference + "): write out the levels that you need");
+    /** The order in which properties are written. Within a set, all objects agree on it. */
+    List<String> ordered(Set<String> names) {
+        if (!inSet()) {
+            return List.copyOf(names);
         }
-        try {
-            return value(Keywords.merged(schema, count(target), "$ref", reference), reference);
-        } finally {
-            expanding.remove(target);
-        }
-    }
-
-    private JsonNode target(String reference, String place) {
-        if (!reference.equals("#") && !reference.startsWith("#/")) {
-            throw RefusedSchema.unsupported(place, "$ref", " outside this schema: use a pointer such as #/$defs/Name");
-        }
-        charge(reference);
-        JsonNode target = root.at(reference.substring(1));
-        if (target.isMissingNode()) {
-            target = root.at(PERCENT_ESCAPE
-                    .matcher(reference.substring(1))
-                    .replaceAll(
-                            code -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 16)))));
-        }
-        if (target.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/$ref", "a pointer to a part of the schema, unlike " + reference);
-        }
-        return target;
+        names.forEach(name -> ranks.putIfAbsent(name, ranks.size()));
+        return names.stream().sorted(Comparator.comparing(ranks::get)).toList();
     }
 
     private Grammar branches(ObjectNode schema, String keyword, String place) {
@@ -149,56 +125,26 @@ public final class SchemaCompiler {
         if (!branches.isArray() || branches.isEmpty()) {
             throw RefusedSchema.invalid(place + "/" + keyword, "a list of at least one schema");
         }
-        if (keyword.equals("allOf") && branches.size() > 1) {
-            throw RefusedSchema.unsupported(place, keyword, " with several schemas: merge them");
-        }
         if (branches.size() > MOST_BRANCHES) {
             throw RefusedSchema.tooLarge(keyword + " at " + place + " has more than " + MOST_BRANCHES + " schemas");
         }
-        Grammar grammar = any(IntStream.range(0, branches.size()).boxed().toList(), i -> {
+        if (keyword.equals("allOf")) {
+            // one at a time, so that each $ref is followed before the next one is merged
+            for (int i = 1; i < branches.size(); i++) {
+                schema.withArray(keyword).add(branches.get(i));
+            }
+            return value(Keywords.merged(schema, budget.count(branches.get(0)), keyword, place), place);
+        }
+        List<Set<String>> tags = keyword.equals("oneOf")
+                ? OneOf.discriminators(branches, references, budget, place)
+                : Collections.nCopies(branches.size(), Set.of());
+        return any(IntStream.range(0, branches.size()).boxed().toList(), i -> {
             String inner = place + "/" + keyword + "/" + i;
-            return value(Keywords.merged(schema, count(branches.get(i)), keyword, inner), inner);
+            ObjectNode tagged = schema.objectNode();
+            tags.get(i).forEach(name -> tagged.withArray("required").add(name));
+            ObjectNode outer = Keywords.merged(tagged, schema, keyword, inner);
+            return value(Keywords.merged(outer, budget.count(branches.get(i)), keyword, inner), inner);
         });
-        if (keyword.equals("oneOf") && branches.size() > 1 && !areExclusive(branches, place)) {
-            throw RefusedSchema.unsupported(
-                    place, keyword, " unless its schemas differ in type, in const or in a const property: use anyOf");
-        }
-        return grammar;
-    }
-
-    /** Whether it is evident that no value satisfies two of the branches. */
-    private boolean areExclusive(JsonNode branches, String place) {
-        List<JsonNode> all = new ArrayList<>();
-        branches.forEach(
-                branch -> all.add(branch.has("$ref") ? target(branch.get("$ref").asText(), place) : branch));
-        if (differ(
-                        all,
-                        branch -> branch.path("type").isTextual()
-                                ? branch.get("type").asText().replace("integer", "number")
-                                : null)
-                || differ(all, SchemaCompiler::constant)) {
-            return true;
-        }
-        return all.stream().allMatch(branch -> branch.path("type").asText().equals("object"))
-                && required(all.get(0), place).stream()
-                        .filter(name -> differ(
-                                all,
-                                branch -> constant(branch.path("properties").path(name))))
-                        .anyMatch(name -> all.stream()
-                                .allMatch(branch -> required(branch, place).contains(name)));
-    }
-
-    private static boolean differ(List<JsonNode> branches, Function<JsonNode, Object> mark) {
-        return branches.stream().map(mark).filter(Objects::nonNull).distinct().count() == branches.size();
-    }
-
-    /** The only value that a schema lists, if that is a scalar; otherwise null. */
-    private static Object constant(JsonNode schema) {
-        JsonNode value = schema.path("enum").size() == 1 ? schema.get("enum").get(0) : schema.get("const");
-        if (value == null || value.isContainerNode()) {
-            return null;
-        }
-        return value.isNumber() ? Double.valueOf(value.doubleValue() + 0.0) : value;
     }
 
     /** The choice among the satisfiable options, of which there must be one. */
@@ -209,7 +155,10 @@ public final class SchemaCompiler {
             try {
                 possible.add(compile.apply(option));
             } catch (RefusedSchema e) {
-                last = unsatisfiableOnly(e);
+                if (e.reason() != RefusedSchema.Reason.UNSATISFIABLE) {
+                    throw e;
+                }
+                last = e;
             }
         }
         if (possible.isEmpty()) {
@@ -218,27 +167,15 @@ public final class SchemaCompiler {
         return Grammar.choice(possible);
     }
 
-    private static RefusedSchema unsatisfiableOnly(RefusedSchema refusal) {
-        if (refusal.reason() != RefusedSchema.Reason.UNSATISFIABLE) {
-            throw refusal;
-        }
-        return refusal;
-    }
-
-    /** The grammar of a part that may be left out; empty if it is unsatisfiable. */
-    private Optional<Grammar> ifSatisfiable(JsonNode schema, String place) {
-        try {
-            return Optional.of(schema == null ? JsonGrammar.VALUE : value(schema, place));
-        } catch (RefusedSchema e) {
-            unsatisfiableOnly(e);
-            return Optional.empty();
-        }
+    /** The grammar of a part that may be left out; empty if it is unsatisfiable. Null stands for any value. */
+    Optional<Grammar> ifSatisfiable(JsonNode schema, String place) {
+        return RefusedSchema.ifSatisfiable(() -> value(schema == null ? BooleanNode.TRUE : schema, place));
     }
 
     private Grammar listed(ObjectNode schema, String place) {
         JsonNode constant = schema.remove("const");
         JsonNode values = schema.has("enum")
-                ? count(schema.remove("enum"))
+                ? budget.count(schema.remove("enum"))
                 : schema.arrayNode().add(constant);
         if (!values.isArray()) {
             throw RefusedSchema.invalid(place + "/enum", "a list");
@@ -267,26 +204,27 @@ public final class SchemaCompiler {
                 || (types.contains("integer") && value.canConvertToExactIntegral());
     }
 
-    private Grammar literal(JsonNode value, String place) {
+    Grammar literal(JsonNode value, String place) {
         String text = value.toString();
-        charge(text);
+        budget.charge(text);
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)
                 || (value.isDouble() && Double.isInfinite(value.doubleValue()))) {
             throw RefusedSchema.invalid(place, "free of unpaired surrogates and of numbers beyond 1e308");
         }
-        return Grammar.literal(text);
-    }
-
-    private void charge(String text) {
-        characters += text.length();
-        if (characters > MOST_CHARACTERS) {
-            throw RefusedSchema.tooLarge("its names and values have more than " + MOST_CHARACTERS + " characters");
+        if (inSet() && value.isContainerNode()) {
+            throw RefusedSchema.unsupported(
+                    place, "uniqueItems", " around an enum or const of objects or arrays: use a list");
         }
+        return Grammar.literal(
+                inSet() && value.isNumber() ? value.decimalValue().toPlainString() : text);
     }
 
     /** Without {@code type}, the other keywords imply one. */
     private List<String> types(ObjectNode schema, String place) {
         JsonNode type = schema.get("type");
+        if (schema.isEmpty()) {
+            return SCALARS;
+        }
         if (type == null) {
             if (Keywords.hasAny(schema, Keywords.OBJECTS)) {
                 return List.of("object");
@@ -297,7 +235,7 @@ public final class SchemaCompiler {
             return List.of(Keywords.hasAny(schema, Keywords.NUMBERS) ? "number" : "string");
         }
         Set<String> types = new LinkedHashSet<>();
-        (type.isArray() ? count(type) : List.of(type)).forEach(name -> types.add(name.asText()));
+        (type.isArray() ? budget.count(type) : List.of(type)).forEach(name -> types.add(name.asText()));
         if (types.isEmpty() || !TYPES.containsAll(types)) {
             throw RefusedSchema.invalid(place + "/type", "one or more of " + String.join(", ", TYPES));
         }
@@ -306,64 +244,24 @@ public final class SchemaCompiler {
 
     private Grammar typed(ObjectNode schema, String type, String place) {
         return switch (type) {
-            case "object" -> object(schema, place);
+            case "object" -> new ObjectSchema(this, schema, place).grammar();
             case "array" -> array(schema, place);
-            case "string" -> string(schema, place);
+            case "string" -> strings.compile(schema, place);
             case "boolean" -> JsonGrammar.BOOLEAN;
             case "null" -> JsonGrammar.NULL;
             default -> number(schema, type.equals("integer"), place);
         };
     }
 
-    private Set<String> required(JsonNode schema, String place) {
-        JsonNode given = count(schema.path("required"));
-        Set<String> names = new LinkedHashSet<>();
-        given.forEach(name -> names.add(name.textValue()));
-        if (!(given.isArray() || given.isMissingNode()) || names.contains(null)) {
-            throw RefusedSchema.invalid(place + "/required", "a list of property names");
-        }
-        return names;
-    }
-
-    private Grammar object(ObjectNode schema, String place) {
-        JsonNode properties = count(schema.path("properties"));
-        JsonNode additional = schema.get("additionalProperties");
-        Set<String> required = required(schema, place);
-        if (!properties.isObject() && !properties.isMissingNode()) {
-            throw RefusedSchema.invalid(place + "/properties", "an object of schemas");
-        }
-        if (properties.isEmpty() && required.isEmpty() && (properties.isMissingNode() || additional != null)) {
-            return ifSatisfiable(additional, place + "/additionalProperties")
-                    .map(JsonGrammar::map)
-                    .orElseGet(() -> JsonGrammar.object(List.of()));
-        }
-        Set<String> names = new LinkedHashSet<>();
-        properties.fieldNames().forEachRemaining(names::add);
-        names.addAll(required);
-        List<JsonGrammar.Member> members = new ArrayList<>();
-        for (String name : names) {
-            Grammar key = literal(schema.textNode(name), place);
-            JsonNode property = properties.has(name) ? properties.get(name) : additional;
-            String inner = place + "/properties/" + name;
-            if (!required.contains(name)) {
-                ifSatisfiable(property, inner)
-                        .ifPresent(value -> members.add(new JsonGrammar.Member(key, value, false)));
-            } else if (BooleanNode.FALSE.equals(property)) {
-                throw RefusedSchema.unsatisfiable(place, "the required property '" + name + "' is not allowed");
-            } else {
-                members.add(new JsonGrammar.Member(
-                        key, value(property == null ? BooleanNode.TRUE : property, inner), true));
-            }
-        }
-        return JsonGrammar.object(members);
-    }
-
     private Grammar array(ObjectNode schema, String place) {
-        int least = size(schema, "minItems", 0, place);
-        int most = size(schema, "maxItems", Grammar.UNBOUNDED, place);
+        int least = Keywords.size(schema, "minItems", 0, place);
+        int most = Keywords.size(schema, "maxItems", Grammar.UNBOUNDED, place);
         JsonNode prefix = schema.path("prefixItems");
         if (!prefix.isArray() && !prefix.isMissingNode()) {
             throw RefusedSchema.invalid(place + "/prefixItems", "a list of schemas");
+        }
+        if (schema.has("uniqueItems") && most > 1 && least <= most) {
+            return set(schema, least, most, place);
         }
         List<Grammar> first = new ArrayList<>();
         for (int i = 0; i < Math.min(most, prefix.size()); i++) {
@@ -378,58 +276,37 @@ public final class SchemaCompiler {
         return JsonGrammar.array(first, other.orElse(JsonGrammar.NULL), least, most);
     }
 
-    private static Grammar string(ObjectNode schema, String place) {
-        if (schema.has("format")) {
-            String format = schema.get("format").asText();
-            if (!JsonGrammar.FORMATS.containsKey(format)) {
-                throw RefusedSchema.unsupported(
-                        place, "format", " with '" + format + "': use date, time, date-time or uuid, or remove it");
-            }
-            if (schema.has("minLength") || schema.has("maxLength")) {
-                throw RefusedSchema.unsupported(place, "format", " together with a length: remove one of them");
-            }
-            return JsonGrammar.FORMATS.get(format);
+    private Grammar set(ObjectNode schema, int least, int most, String place) {
+        if (!schema.get("uniqueItems").isBoolean()) {
+            throw RefusedSchema.invalid(place + "/uniqueItems", "true or false");
         }
-        int least = size(schema, "minLength", 0, place);
-        int most = size(schema, "maxLength", Grammar.UNBOUNDED, place);
-        if (least > most) {
-            throw RefusedSchema.unsatisfiable(place, "minLength is greater than maxLength");
+        if (schema.has("prefixItems") || sets == DEEPEST_SETS) {
+            throw RefusedSchema.unsupported(
+                    place, "uniqueItems", " for a tuple, or within " + DEEPEST_SETS + " other sets: remove it");
         }
-        return JsonGrammar.string(least, most);
+        if (sets++ == 0) {
+            ranks.clear();
+        }
+        Optional<Grammar> item;
+        try {
+            item = ifSatisfiable(schema.get("items"), place + "/items");
+        } finally {
+            sets--;
+        }
+        if (item.isEmpty() && least > 0) {
+            throw RefusedSchema.unsatisfiable(place, "minItems is " + least + ", but no item is allowed");
+        }
+        return item.map(key -> Distinct.of(List.of(new Distinct.Entry(key, Grammar.EMPTY)), least, most, budget, place))
+                .map(items -> JsonGrammar.enclosed("[", items, least == 0, "]"))
+                .orElse(Grammar.literal("[]"));
     }
 
-    private static int size(ObjectNode schema, String keyword, int absent, String place) {
-        JsonNode value = schema.get(keyword);
-        if (value != null && !(value.canConvertToExactIntegral() && value.doubleValue() >= 0)) {
-            throw RefusedSchema.invalid(place + "/" + keyword, "a whole number of at least 0");
-        }
-        return value == null ? absent : (int) Math.min(value.doubleValue(), Grammar.UNBOUNDED);
-    }
-
-    private static Grammar number(ObjectNode schema, boolean integers, String place) {
-        if (!Keywords.hasAny(schema, Keywords.NUMBERS)) {
+    private Grammar number(ObjectNode schema, boolean integers, String place) {
+        if (!inSet() && !Keywords.hasAny(schema, Keywords.NUMBERS)) {
             return integers ? JsonGrammar.INTEGER : JsonGrammar.NUMBER;
         }
-        NumberRange range = new NumberRange(integers);
-        for (String keyword : Keywords.NUMBERS) {
-            JsonNode bound = schema.get(keyword);
-            if (bound == null) {
-                continue;
-            }
-            if (!bound.isNumber()) {
-                throw RefusedSchema.invalid(place + "/" + keyword, "a number");
-            }
-            if (keyword.endsWith("inimum")) {
-                range.atLeast(bound, keyword.startsWith("exclusive"));
-            } else {
-                range.atMost(bound, keyword.startsWith("exclusive"));
-            }
-        }
-        return range.grammar()
-                .orElseThrow(() -> RefusedSchema.unsatisfiable(
-                        place,
-                        "no " + (integers ? "integer" : "number") + " of at most " + NumberRange.DIGITS + " digits"
-                                + (integers ? "" : " and " + NumberRange.DECIMALS + " decimals")
-                                + " lies between its minimum and maximum"));
+        return numbers.computeIfAbsent(
+                new NumberKey(Keywords.NUMBERS.stream().map(schema::path).toList(), integers, inSet()),
+                key -> NumberRange.compile(schema, integers, inSet(), place));
     }
 }

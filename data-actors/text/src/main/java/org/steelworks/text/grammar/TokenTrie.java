@@ -2,7 +2,9 @@ package org.steelworks.text.grammar;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 
 /** The bytes of a vocabulary's tokens as a prefix tree, so that one byte which does not fit excludes many tokens. Immutable. */
@@ -19,6 +21,7 @@ public final class TokenTrie {
     private final int[] firstIds;
     private final int longest;
     private final int words;
+    private final Map<Integer, byte[]> withComma = new HashMap<>();
 
     /** @param tokens the bytes of each id; empty for a token that is never allowed */
     public TokenTrie(List<byte[]> tokens) {
@@ -36,6 +39,9 @@ public final class TokenTrie {
             byte[] token = tokens.get(ids[i]);
             int differs = i == 0 ? 0 : Arrays.mismatch(tokens.get(ids[i - 1]), token);
             shared[i] = differs < 0 ? token.length : differs;
+            if (IntStream.range(0, token.length).anyMatch(at -> token[at] == ',')) {
+                withComma.put(ids[i], token.clone());
+            }
             count += token.length - shared[i];
         }
         values = new byte[count];
@@ -59,6 +65,11 @@ public final class TokenTrie {
             }
         }
         firstIds[count] = ids.length;
+    }
+
+    /** The tokens that contain a comma, by id. The caller must not change them. */
+    Map<Integer, byte[]> withComma() {
+        return withComma;
     }
 
     /** The ids of the tokens that an automaton can read from a state. */

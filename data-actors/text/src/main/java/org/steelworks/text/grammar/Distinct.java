@@ -1,0 +1,238 @@
+package org.steelworks.text.grammar;
+
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * One or more entries between commas whose keys all differ: the items of a set, or the members of an object. Keys are compared
+ * as {@link NormalText}. A byte is allowed only if it can still lead to a new key, so a text never reaches a dead end.
+ */
+final class Distinct {
+    /** The charge for reading one byte of a key. */
+    private static final int READ_STEPS = 20;
+
+    /** A kind of entry: a JSON value that must be new, and what follows it. */
+    record Entry(Grammar key, Grammar rest) {}
+
+    /** A partly read key. Its form is null once it is forgotten. */
+    private record Prefix(Set<Position> positions, NormalText form) {
+        static Prefix of(Entry entry) {
+            return new Prefix(Position.start(entry.key), NormalText.EMPTY);
+        }
+
+        boolean isWhole() {
+            return positions.contains(Position.END);
+        }
+
+        /** Whether a prefix with one more byte passes a test. White space is left out, because it is never required. */
+        boolean anyLonger(Predicate<Prefix> test) {
+            BitSet edges = Position.edges(positions);
+            for (int low = 0; low < Position.BYTE_VALUES; low = edges.nextSetBit(low + 1)) {
+                Set<Position> after = Position.after(positions, low);
+                for (int value = low; after != null && value < edges.nextSetBit(low + 1); value++) {
+                    if (!form.skips(value) && test.test(new Prefix(after, form.after(value)))) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        }
+
+        boolean canBecomeNew(NavigableSet<String> used) {
+            Set<Prefix> seen = new HashSet<>();
+            Deque<Prefix> open = new ArrayDeque<>();
+            Predicate<Prefix> visit = prefix -> {
+                if (!startsAny(prefix.form.text(), used) || (prefix.isWhole() && !used.contains(prefix.form.text()))) {
+                    return true;
+                }
+                if (seen.add(prefix)) {
+                    open.push(prefix);
+                }
+                return false;
+            };
+            boolean found = visit.test(this);
+            while (!found && !open.isEmpty()) {
+                found = open.pop().anyLonger(visit);
+            }
+            return found;
+        }
+    }
+
+    /** Before the first entry, or after an entry. */
+    private static final class Between implements Progress {
+        private final Distinct list;
+        private final NavigableSet<String> used;
+        private final int hash;
+
+        Between(Distinct list, NavigableSet<String> used) {
+            this.list = list;
+            this.used = used;
+            this.hash = list.hashCode() + used.hashCode();
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Between that
+                    && hash == that.hash
+                    && list.equals(that.list)
+                    && used.equals(that.used);
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+
+        @Override
+        public void expand(Position then, Deque<Position> into) {
+            if (used.size() >= list.least) {
+                into.push(then);
+            }
+            for (int i = 0; i < list.entries.size() && used.size() < list.most; i++) {
+                Entry entry = list.entries.get(i);
+                Prefix empty = Prefix.of(entry);
+                if (empty.canBecomeNew(used)) {
+                    Position key = new Position(new InKey(this, entry.rest, empty, false), then);
+                    into.push(used.isEmpty() ? key : new Position(JsonGrammar.COMMA, 0, key));
+                }
+            }
+        }
+    }
+
+    /**
+     * Within a key. Each text has its own state here, which is too slow for finding the allowed tokens. So a {@link #forgetful}
+     * state drops its text as soon as that differs from all earlier keys. It allows the same bytes, except the comma before the
+     * next entry.
+     */
+    record InKey(Between before, Grammar rest, Prefix prefix, boolean forgets) implements Progress {
+        @Override
+        public void expand(Position then, Deque<Position> into) {
+            if (!prefix.isWhole()) {
+                return;
+            }
+            if (prefix.form == null) {
+                into.push(new Position(rest, 0, before.used.size() + 1 >= before.list.least ? then : Position.STUCK));
+            } else if (!before.used.contains(prefix.form.text())) {
+                NavigableSet<String> used = new TreeSet<>(before.used);
+                used.add(prefix.form.text());
+                into.push(new Position(rest, 0, new Position(new Between(before.list, used), then)));
+            }
+        }
+
+        boolean reads() {
+            return prefix.positions.size() > (prefix.isWhole() ? 1 : 0);
+        }
+
+        /** The state after a byte, or null. */
+        InKey read(int value) {
+            Set<Position> after = Position.after(prefix.positions, value);
+            if (after == null) {
+                return null;
+            }
+            Prefix longer = new Prefix(after, prefix.form == null ? null : prefix.form.after(value));
+            if (longer.form != null && !longer.canBecomeNew(before.used)) {
+                return null;
+            }
+            InKey next = new InKey(before, rest, longer, forgets);
+            return forgets ? next.forgetful() : next;
+        }
+
+        InKey forgetful() {
+            boolean needed = prefix.form != null && startsAny(prefix.form.text(), before.used);
+            return new InKey(
+                    before, rest, needed ? prefix : new Prefix(Position.forgetful(prefix.positions), null), true);
+        }
+
+        void markEdges(BitSet edges) {
+            if (prefix.form == null) {
+                edges.or(Position.edges(prefix.positions));
+            } else {
+                edges.set(0, Position.BYTE_VALUES);
+            }
+        }
+
+        long bytes() {
+            return Position.bytes(prefix.positions)
+                    + (prefix.form == null ? 0 : prefix.form.text().length());
+        }
+    }
+
+    private final List<Entry> entries;
+    private final int least;
+    private final int most;
+
+    private Distinct(List<Entry> entries, int least, int most) {
+        this.entries = List.copyOf(entries);
+        this.least = least;
+        this.most = most;
+    }
+
+    /**
+     * From {@code least} to {@code most} entries, but at least one.
+     *
+     * @throws RefusedSchema if there are fewer than {@code least} different keys
+     */
+    static Grammar of(List<Entry> entries, int least, int most, Budget budget, String place) {
+        Distinct list = new Distinct(entries, Math.max(1, least), most);
+        if (least > 1 && !list.hasEnoughKeys(budget, place)) {
+            throw RefusedSchema.unsatisfiable(
+                    place, "it needs " + least + " different items or keys, but allows fewer");
+        }
+        long shortest = entries.stream()
+                .mapToLong(entry -> entry.key.shortest() + entry.rest.shortest())
+                .min()
+                .orElseThrow();
+        return Grammar.computed(new Between(list, new TreeSet<>()), shortest * list.least);
+    }
+
+    /** The number of earlier keys that a state holds. */
+    static int usedKeys(Progress state) {
+        return state instanceof InKey key
+                ? key.before.used.size()
+                : state instanceof Between between ? between.used.size() : 0;
+    }
+
+    /** Collects prefixes of which none starts another, because each of those leads to a different key. */
+    private boolean hasEnoughKeys(Budget budget, String place) {
+        NavigableSet<String> leaves = new TreeSet<>();
+        Set<Prefix> seen = new HashSet<>();
+        Deque<Prefix> open = new ArrayDeque<>(entries.stream().map(Prefix::of).toList());
+        Predicate<Prefix> visit = prefix -> {
+            if (!budget.affords(
+                    READ_STEPS + prefix.positions.size() + prefix.form.text().length())) {
+                throw RefusedSchema.tooLarge(
+                        "minItems or minProperties at " + place + " asks for too many different values");
+            }
+            String text = prefix.form.text() + (prefix.isWhole() ? "," : "");
+            if (!startsAny(text, leaves)) {
+                String shorter = leaves.lower(text);
+                if (shorter != null && text.startsWith(shorter)) {
+                    leaves.remove(shorter);
+                }
+                leaves.add(text);
+            }
+            if (seen.add(prefix)) {
+                open.add(prefix);
+            }
+            return leaves.size() >= least;
+        };
+        while (!open.isEmpty()) {
+            if (open.remove().anyLonger(visit)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean startsAny(String prefix, NavigableSet<String> texts) {
+        String next = texts.ceiling(prefix);
+        return next != null && next.startsWith(prefix);
+    }
+}

@@ -1,0 +1,157 @@
+package org.steelworks.text.grammar;
+
+import com.ibm.icu.text.UnicodeSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.lucene.util.automaton.Automata;
+import org.apache.lucene.util.automaton.Automaton;
+import org.apache.lucene.util.automaton.MinimizationOperations;
+import org.apache.lucene.util.automaton.Operations;
+import org.apache.lucene.util.automaton.TooComplexToDeterminizeException;
+import org.apache.lucene.util.automaton.Transition;
+
+/** Lucene's operations on automata over code points. Those that can grow fast are checked against a limit before they run. */
+final class Languages {
+    /** The most states and transitions of one automaton. */
+    private static final int LARGEST = 400_000;
+
+    private static final int MOST_STATES = 20_000;
+    /** The most transitions that determinizing or intersecting may visit. */
+    private static final int MOST_VISITS = 4_000_000;
+    /** Lucene visits this many states for each unit of its work limit. */
+    private static final int STATES_PER_UNIT = 10;
+
+    private final Budget budget;
+    private final Supplier<RefusedSchema> tooLarge;
+
+    Languages(Budget budget, Supplier<RefusedSchema> tooLarge) {
+        this.budget = budget;
+        this.tooLarge = tooLarge;
+    }
+
+    void spend(long steps) {
+        if (steps > LARGEST || !budget.affords(steps)) {
+            throw tooLarge.get();
+        }
+    }
+
+    /** One character of a set, except surrogates, which UTF-8 cannot hold. */
+    Automaton character(UnicodeSet set) {
+        spend(set.getRangeCount());
+        Automaton one = new Automaton();
+        one.createState();
+        one.setAccept(one.createState(), true);
+        for (UnicodeSet.EntryRange range : new UnicodeSet(set)
+                .remove(Character.MIN_SURROGATE, Character.MAX_SURROGATE)
+                .ranges()) {
+            one.addTransition(0, 1, range.codepoint, range.codepointEnd);
+        }
+        one.finishState();
+        return one;
+    }
+
+    Automaton anyText() {
+        return Operations.repeat(character(UnicodeSet.ALL_CODE_POINTS));
+    }
+
+    Automaton sequence(List<Automaton> parts) {
+        if (parts.size() <= 1) {
+            return parts.isEmpty() ? Automata.makeEmptyString() : parts.get(0);
+        }
+        long steps = 0;
+        long ends = 0;
+        for (Automaton part : parts) {
+            if (part.getNumStates() == 0) {
+                return part;
+            }
+            steps += size(part) + ends * (1 + part.getNumTransitions(0));
+            ends = ends(part) + (part.isAccept(0) ? ends : 0);
+        }
+        spend(steps);
+        return Operations.removeDeadStates(Operations.concatenate(parts));
+    }
+
+    Automaton choice(List<Automaton> options) {
+        if (options.size() == 1) {
+            return options.get(0);
+        }
+        spend(options.stream().mapToLong(Languages::size).sum());
+        return Operations.union(options);
+    }
+
+    Automaton repeat(Automaton part, int least, int most) {
+        if (Operations.isEmpty(part)) {
+            return least == 0 ? Automata.makeEmptyString() : part;
+        }
+        int needed = part.isAccept(0) ? 0 : least;
+        long copies = most == Grammar.UNBOUNDED ? needed + 1L : most;
+        if (copies * part.getNumStates() > 2L * MOST_STATES) {
+            throw tooLarge.get();
+        }
+        spend(copies * (size(part) + ends(part) * part.getNumTransitions(0)));
+        return Operations.removeDeadStates(
+                most == Grammar.UNBOUNDED ? Operations.repeat(part, needed) : Operations.repeat(part, needed, most));
+    }
+
+    /** A deterministic automaton without dead states. It is minimal where that is cheap. */
+    Automaton deterministic(Automaton given) {
+        Automaton live = Operations.removeDeadStates(given);
+        int ranges = live.getStartPoints().length;
+        int widest = IntStream.range(0, live.getNumStates())
+                .map(live::getNumTransitions)
+                .reduce(ranges, Math::max);
+        int limit = Math.min(MOST_STATES, MOST_VISITS / STATES_PER_UNIT / widest);
+        try {
+            Automaton result = Operations.determinize(live, limit);
+            if (result.getNumStates() > MOST_STATES) {
+                throw tooLarge.get();
+            }
+            spend(size(result));
+            long table = (long) result.getNumStates() * ranges;
+            if (table > LARGEST / 4) {
+                return result;
+            }
+            spend(table);
+            return MinimizationOperations.minimize(result, limit);
+        } catch (TooComplexToDeterminizeException e) {
+            throw tooLarge.get();
+        }
+    }
+
+    /** The intersection of two deterministic automata. */
+    Automaton both(Automaton one, Automaton other) {
+        if (size(one) * other.getNumStates() + size(other) * one.getNumStates() > MOST_VISITS) {
+            throw tooLarge.get();
+        }
+        spend((long) one.getNumStates() * other.getNumStates() / 4);
+        return deterministic(Operations.intersection(one, other));
+    }
+
+    /** The texts that a deterministic automaton does not accept. */
+    Automaton others(Automaton language) {
+        Automaton all = deterministic(anyText());
+        return language.getNumStates() == 0 ? all : both(all, Operations.complement(language, MOST_STATES));
+    }
+
+    static List<Transition> transitions(Automaton language, int state) {
+        List<Transition> all = new ArrayList<>();
+        for (int i = 0; i < language.getNumTransitions(state); i++) {
+            Transition transition = new Transition();
+            language.getTransition(state, i, transition);
+            all.add(transition);
+        }
+        return all;
+    }
+
+    private static long ends(Automaton language) {
+        return IntStream.range(0, language.getNumStates())
+                .filter(language::isAccept)
+                .count();
+    }
+
+    private static long size(Automaton language) {
+        return (long) language.getNumStates() + language.getNumTransitions();
+    }
+}

@@ -1,0 +1,178 @@
+package org.steelworks.text.grammar;
+
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import com.ibm.icu.text.UnicodeSet;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.lucene.util.automaton.Automaton;
+import org.apache.lucene.util.automaton.Transition;
+
+/**
+ * The JSON strings that an automaton over code points accepts, within a range of lengths. The length is counted next to the
+ * automaton's state, so a large maximum costs nothing.
+ */
+final class MatchingStrings {
+    private static final int NEVER = Integer.MAX_VALUE;
+    /** The charge for turning one range of characters into bytes. */
+    private static final int RANGE_STEPS = 20;
+
+    private record Edge(Grammar character, int target) {}
+
+    private record At(MatchingStrings strings, int state, int length) implements Progress {
+        @Override
+        public void expand(Position then, Deque<Position> into) {
+            if (strings.remaining(state, length) == 0) {
+                into.push(then);
+            }
+            // lengths that no limit tells apart share a position
+            int longer = strings.most == Grammar.UNBOUNDED ? Math.min(length + 1, strings.least) : length + 1;
+            for (Edge edge : strings.edges.get(state)) {
+                if (strings.canFinish(edge.target, longer)) {
+                    into.push(
+                            new Position(edge.character, 0, new Position(new At(strings, edge.target, longer), then)));
+                }
+            }
+        }
+    }
+
+    private final List<List<Edge>> edges = new ArrayList<>();
+    private final int least;
+    private final int most;
+    /** For each n up to {@link #least} and each state: the shortest accepted continuation of at least n characters. */
+    private final int[][] shortest;
+
+    private MatchingStrings(Automaton language, int least, int most, Languages languages) {
+        this.least = least;
+        this.most = most;
+        languages.spend(language.getNumTransitions());
+        Map<UnicodeSet, Grammar> characters = new HashMap<>();
+        for (int state = 0; state < language.getNumStates(); state++) {
+            Map<Integer, UnicodeSet> targets = new TreeMap<>();
+            for (Transition step : Languages.transitions(language, state)) {
+                targets.computeIfAbsent(step.dest, target -> new UnicodeSet()).add(step.min, step.max);
+            }
+            List<Edge> leaving = new ArrayList<>();
+            targets.forEach((target, set) -> {
+                languages.spend(characters.containsKey(set) ? 0 : (long) RANGE_STEPS * set.getRangeCount());
+                leaving.add(new Edge(characters.computeIfAbsent(set, MatchingStrings::character), target));
+            });
+            edges.add(leaving);
+        }
+        languages.spend(
+                least * edges.stream().mapToLong(leaving -> 1 + leaving.size()).sum());
+        shortest = new int[least + 1][];
+        shortest[0] = distances(language);
+        for (int n = 1; n <= least; n++) {
+            int[] after = shortest[n - 1];
+            shortest[n] = edges.stream()
+                    .mapToInt(leaving -> leaving.stream()
+                            .mapToInt(edge -> after[edge.target] == NEVER ? NEVER : after[edge.target] + 1)
+                            .reduce(NEVER, Math::min))
+                    .toArray();
+        }
+    }
+
+    /** Empty if there is no such string. */
+    static Optional<Grammar> grammar(Automaton language, int least, int most, Languages languages) {
+        if (language.getNumStates() == 0) {
+            return Optional.empty();
+        }
+        MatchingStrings strings = new MatchingStrings(language, least, most, languages);
+        return strings.canFinish(0, 0)
+                ? Optional.of(JsonGrammar.quoted(Grammar.computed(new At(strings, 0, 0), strings.remaining(0, 0))))
+                : Optional.empty();
+    }
+
+    private int remaining(int state, int length) {
+        return shortest[Math.max(0, least - length)][state];
+    }
+
+    private boolean canFinish(int state, int length) {
+        return remaining(state, length) != NEVER && remaining(state, length) <= most - length;
+    }
+
+    /** Searches backwards from the accepting states. */
+    private int[] distances(Automaton language) {
+        Map<Integer, List<Integer>> sources = new HashMap<>();
+        int[] distances = new int[edges.size()];
+        Deque<Integer> open = new ArrayDeque<>();
+        for (int state = 0; state < distances.length; state++) {
+            for (Edge edge : edges.get(state)) {
+                sources.computeIfAbsent(edge.target, target -> new ArrayList<>())
+                        .add(state);
+            }
+            if (language.isAccept(state)) {
+                open.add(state);
+            } else {
+                distances[state] = NEVER;
+            }
+        }
+        while (!open.isEmpty()) {
+            int state = open.remove();
+            for (int source : sources.getOrDefault(state, List.of())) {
+                if (distances[source] == NEVER) {
+                    distances[source] = distances[state] + 1;
+                    open.add(source);
+                }
+            }
+        }
+        return distances;
+    }
+
+    /** One character of a set in UTF-8, escaped only where JSON requires it. */
+    private static Grammar character(UnicodeSet set) {
+        UnicodeSet escaped = new UnicodeSet(0, 0x1F).add('"').add('\\').retainAll(set);
+        List<Grammar> options = new ArrayList<>();
+        if (!escaped.isEmpty()) {
+            List<Grammar> escapes = new ArrayList<>();
+            for (String character : escaped) {
+                escapes.add(Grammar.literal(
+                        new String(JsonStringEncoder.getInstance().quoteAsString(character)).substring(1)));
+            }
+            options.add(Grammar.sequence(Grammar.literal("\\"), Grammar.choice(escapes)));
+        }
+        options.addAll(bytes(new UnicodeSet(set).removeAll(escaped), 0, 0, 128, 0));
+        options.addAll(bytes(new UnicodeSet(set).retain(0x80, 0x7FF), 0, 0xC0, 32, 1));
+        options.addAll(bytes(new UnicodeSet(set).retain(0x800, 0xFFFF), 0, 0xE0, 16, 2));
+        options.addAll(bytes(new UnicodeSet(set).remove(0, 0xFFFF), 0, 0xF0, 5, 3));
+        return Grammar.choice(options);
+    }
+
+    /**
+     * The characters of a set from {@code base} on, as one of {@code count} byte values from {@code first} on and {@code tails}
+     * continuation bytes.
+     */
+    private static List<Grammar> bytes(UnicodeSet set, int base, int first, int count, int tails) {
+        List<Grammar> options = new ArrayList<>();
+        int block = 1 << (6 * tails);
+        int value = 0;
+        while (value < count && base + value * block <= Character.MAX_CODE_POINT) {
+            int low = base + value * block;
+            int end = value;
+            while (end < count
+                    && base + (end + 1) * block - 1 <= Character.MAX_CODE_POINT
+                    && set.contains(low, base + (end + 1) * block - 1)) {
+                end++;
+            }
+            if (end > value) {
+                Grammar lead = Grammar.range(first + value, first + end - 1);
+                options.add(
+                        tails == 0
+                                ? lead
+                                : Grammar.sequence(lead, Grammar.repeat(Grammar.range(0x80, 0xBF), tails, tails)));
+            } else if (set.containsSome(low, Math.min(low + block - 1, Character.MAX_CODE_POINT))) {
+                options.add(Grammar.sequence(
+                        Grammar.range(first + value, first + value),
+                        Grammar.choice(bytes(set, low, 0x80, 64, tails - 1))));
+            }
+            value = Math.max(end, value + 1);
+        }
+        return options;
+    }
+}

@@ -1,0 +1,105 @@
+package org.steelworks.text.grammar;
+
+import java.math.BigInteger;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * The multiples of a step between two bounds that are not negative, in exact decimal arithmetic. All three count in units of
+ * the last of {@code decimals} decimals.
+ */
+final class Multiples {
+    private static final List<BigInteger> POWERS = IntStream.rangeClosed(0, NumberRange.DIGITS + NumberRange.DECIMALS)
+            .mapToObj(BigInteger.TEN::pow)
+            .toList();
+    private static final List<Grammar> DIGITS = IntStream.rangeClosed('0', '9')
+            .mapToObj(digit -> Grammar.range(digit, digit))
+            .toList();
+    private static final Grammar POINT = Grammar.literal(".");
+    private static final int NO_POINT = -1;
+
+    /** The digits so far as one integer, and how many of them are before and after the point. */
+    private record Prefix(Multiples of, BigInteger value, int whole, int fraction) implements Progress {
+        @Override
+        public void expand(Position then, Deque<Position> into) {
+            BigInteger units = value.multiply(POWERS.get(of.decimals - Math.max(0, fraction)));
+            if (whole > 0 && fraction != 0 && of.hasMultiple(units, units, of.steps.get(of.decimals))) {
+                into.push(then);
+            }
+            if (whole > 0 && fraction == NO_POINT) {
+                new Prefix(of, value, whole, 0).offer(POINT, then, into);
+            }
+            for (int digit = 0; digit < DIGITS.size() && !isLeadingZero(); digit++) {
+                BigInteger longer = value.multiply(BigInteger.TEN).add(BigInteger.valueOf(digit));
+                Prefix next = fraction == NO_POINT
+                        ? new Prefix(of, longer, whole + 1, NO_POINT)
+                        : new Prefix(of, longer, whole, fraction + 1);
+                next.offer(DIGITS.get(digit), then, into);
+            }
+        }
+
+        private boolean isLeadingZero() {
+            return whole == 1 && fraction == NO_POINT && value.signum() == 0;
+        }
+
+        private void offer(Grammar character, Position then, Deque<Position> into) {
+            if (canFinish()) {
+                into.push(new Position(character, 0, new Position(this, then)));
+            }
+        }
+
+        private boolean canFinish() {
+            if (fraction != NO_POINT) {
+                return Math.max(1, fraction) <= of.decimalsAfter(whole) && canFinish(whole, of.decimals - fraction);
+            }
+            return IntStream.rangeClosed(whole, isLeadingZero() ? 1 : of.digits)
+                    .anyMatch(length -> canFinish(length, of.decimals + length - whole));
+        }
+
+        /** Whether a number with {@code length} digits before the point fits, if its last {@code free} places are open. */
+        private boolean canFinish(int length, int free) {
+            BigInteger width = POWERS.get(free);
+            BigInteger low = value.multiply(width);
+            return of.hasMultiple(low, low.add(width).subtract(BigInteger.ONE), of.steps.get(of.decimalsAfter(length)));
+        }
+    }
+
+    private final BigInteger least;
+    private final BigInteger most;
+    private final int decimals;
+    private final int digits;
+    /** For each number of decimals, the smallest multiple of the step that needs no more. */
+    private final List<BigInteger> steps;
+
+    /** @param digits the most digits of a number, before and after the point together */
+    Multiples(BigInteger least, BigInteger most, BigInteger step, int decimals, int digits) {
+        this.least = least;
+        this.most = most;
+        this.decimals = decimals;
+        this.digits = digits;
+        this.steps = IntStream.rangeClosed(0, decimals)
+                .mapToObj(written -> POWERS.get(decimals - written))
+                .map(finest -> step.divide(step.gcd(finest)).multiply(finest))
+                .toList();
+    }
+
+    /** Empty if there is no such number. */
+    Optional<Grammar> grammar() {
+        Prefix empty = new Prefix(this, BigInteger.ZERO, 0, NO_POINT);
+        Deque<Position> first = new ArrayDeque<>();
+        empty.expand(Position.END, first);
+        return first.isEmpty() ? Optional.empty() : Optional.of(Grammar.computed(empty, 1));
+    }
+
+    private int decimalsAfter(int whole) {
+        return Math.min(decimals, digits - whole);
+    }
+
+    private boolean hasMultiple(BigInteger from, BigInteger to, BigInteger factor) {
+        BigInteger last = to.min(most);
+        return last.subtract(last.mod(factor)).compareTo(from.max(least)) >= 0;
+    }
+}

@@ -1,0 +1,172 @@
+package org.steelworks.text.grammar;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.text.grammar.StringSchemas.Condition;
+
+/** Compiles the keywords of one object. The object has the properties that its schema names, or else it is a map. */
+final class ObjectSchema {
+    private static final int MOST_PATTERNS = 32;
+
+    private final SchemaCompiler compiler;
+    private final ObjectNode schema;
+    private final String place;
+    private final JsonNode properties;
+    private final JsonNode patterns;
+    private final JsonNode additional;
+    private final JsonNode keys;
+    private final int least;
+    private final int most;
+
+    ObjectSchema(SchemaCompiler compiler, ObjectNode schema, String place) {
+        this.compiler = compiler;
+        this.schema = schema;
+        this.place = place;
+        properties = schemas("properties");
+        patterns = schemas("patternProperties");
+        additional = Objects.requireNonNullElse(schema.get("additionalProperties"), BooleanNode.TRUE);
+        keys = Objects.requireNonNullElse(schema.get("propertyNames"), BooleanNode.TRUE);
+        least = Keywords.size(schema, "minProperties", 0, place);
+        most = Keywords.size(schema, "maxProperties", Grammar.UNBOUNDED, place);
+    }
+
+    private JsonNode schemas(String keyword) {
+        JsonNode given = compiler.budget.count(schema.path(keyword));
+        if (!given.isObject() && !given.isMissingNode()) {
+            throw RefusedSchema.invalid(place + "/" + keyword, "an object of schemas");
+        }
+        return given;
+    }
+
+    Grammar grammar() {
+        JsonNode given = compiler.budget.count(schema.path("required"));
+        Set<String> required = new LinkedHashSet<>();
+        given.forEach(name -> required.add(name.textValue()));
+        if (!(given.isArray() || given.isMissingNode()) || required.contains(null)) {
+            throw RefusedSchema.invalid(place + "/required", "a list of property names");
+        }
+        if (Math.max(least, required.size()) > most) {
+            throw RefusedSchema.unsatisfiable(place, "it requires more properties than maxProperties allows");
+        }
+        if (patterns.size() > MOST_PATTERNS) {
+            throw RefusedSchema.tooLarge(
+                    "patternProperties at " + place + " has more than " + MOST_PATTERNS + " patterns");
+        }
+        boolean open = properties.isMissingNode()
+                || Keywords.hasAny(
+                        schema, List.of("additionalProperties", "patternProperties", "propertyNames", "minProperties"));
+        return properties.isEmpty() && required.isEmpty() && open ? map() : named(required);
+    }
+
+    private Grammar named(Set<String> required) {
+        Set<String> names = new LinkedHashSet<>();
+        properties.fieldNames().forEachRemaining(names::add);
+        names.addAll(required);
+        Optional<Automaton> allowed =
+                allowsAnyKey() ? Optional.empty() : key(List.of()).map(key -> new Automaton(key, TokenTrie.NONE));
+        List<JsonGrammar.Member> members = new ArrayList<>();
+        for (String name : compiler.ordered(names)) {
+            Grammar key = compiler.literal(schema.textNode(name), place);
+            boolean fits = allowsAnyKey()
+                    || (allowed.isPresent()
+                            && allowed.get().matches(schema.textNode(name).toString()));
+            JsonNode property = fits ? property(name) : BooleanNode.FALSE;
+            String inner = place + "/properties/" + name;
+            if (!required.contains(name)) {
+                compiler.ifSatisfiable(property, inner)
+                        .ifPresent(value -> members.add(new JsonGrammar.Member(key, value, false)));
+            } else if (property.equals(BooleanNode.FALSE)) {
+                throw RefusedSchema.unsatisfiable(place, "the required property '" + name + "' is not allowed");
+            } else {
+                members.add(new JsonGrammar.Member(key, compiler.value(property, inner), true));
+            }
+        }
+        if (least > required.size() || most < members.size()) {
+            throw RefusedSchema.unsupported(
+                    place,
+                    least > required.size() ? "minProperties" : "maxProperties",
+                    " with named properties: use required instead");
+        }
+        return JsonGrammar.object(members);
+    }
+
+    /** All that applies to the value of a name. */
+    private JsonNode property(String name) {
+        List<JsonNode> all = new ArrayList<>();
+        boolean described = properties.has(name);
+        if (described) {
+            all.add(properties.get(name));
+        }
+        for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
+            if (!compiler.strings.meets(name, new Condition(pattern.getKey(), false), place)) {
+                all.add(pattern.getValue());
+                described |= compiler.strings.meets(name, new Condition(pattern.getKey(), true), place);
+            }
+        }
+        if (!described) {
+            all.add(additional);
+        }
+        return Keywords.allOf(all);
+    }
+
+    private Grammar map() {
+        if (!compiler.inSet() && allowsAnyKey() && patterns.isEmpty() && least == 0 && most == Grammar.UNBOUNDED) {
+            // nothing depends on the keys, and remembering them costs time for each token
+            return compiler.ifSatisfiable(additional, place + "/additionalProperties")
+                    .map(JsonGrammar::map)
+                    .orElseGet(() -> JsonGrammar.object(List.of()));
+        }
+        List<Distinct.Entry> entries = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> pattern : patterns.properties()) {
+            entry(pattern.getKey(), pattern.getValue(), place + "/patternProperties/" + pattern.getKey())
+                    .ifPresent(entries::add);
+        }
+        // Pydantic writes only patternProperties for a dict whose keys must match
+        if (patterns.isEmpty() || schema.has("additionalProperties")) {
+            entry(null, additional, place + "/additionalProperties").ifPresent(entries::add);
+        }
+        if (entries.isEmpty() || most == 0) {
+            if (least > 0) {
+                throw RefusedSchema.unsatisfiable(place, "minProperties is " + least + ", but no property is allowed");
+            }
+            return JsonGrammar.object(List.of());
+        }
+        if (compiler.inSet()) {
+            throw RefusedSchema.unsupported(
+                    place, "uniqueItems", " around an object without named properties: name them, or use a list");
+        }
+        return JsonGrammar.enclosed("{", Distinct.of(entries, least, most, compiler.budget, place), least == 0, "}");
+    }
+
+    /** The members whose keys match one pattern and no other; with null, those that match none. */
+    private Optional<Distinct.Entry> entry(String pattern, JsonNode value, String inner) {
+        List<Condition> conditions = patterns.properties().stream()
+                .map(other -> new Condition(other.getKey(), other.getKey().equals(pattern)))
+                .toList();
+        return compiler.ifSatisfiable(value, inner).flatMap(grammar -> key(conditions)
+                .map(key -> new Distinct.Entry(key, Grammar.sequence(JsonGrammar.COLON, grammar))));
+    }
+
+    private boolean allowsAnyKey() {
+        return keys.equals(BooleanNode.TRUE);
+    }
+
+    private Optional<Grammar> key(List<Condition> conditions) {
+        ObjectNode string = schema.objectNode().put("type", "string");
+        if (!conditions.isEmpty()) {
+            string.set("pattern", Keywords.pattern(conditions));
+        }
+        String keyword = conditions.isEmpty() ? "propertyNames" : "patternProperties";
+        String inner = place + "/" + keyword;
+        return RefusedSchema.ifSatisfiable(
+                () -> compiler.value(Keywords.merged(string, compiler.budget.count(keys), keyword, inner), inner));
+    }
+}

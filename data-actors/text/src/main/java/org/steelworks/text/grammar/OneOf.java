@@ -1,0 +1,117 @@
+package org.steelworks.text.grammar;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Makes sure that no generated value satisfies two schemas of a {@code oneOf}. */
+final class OneOf {
+    private static final int MOST_CASES = 1024;
+
+    /** A schema within a branch, after nested unions are flattened. Empty sets mean no restriction. */
+    private record Case(int branch, Set<String> types, Set<Object> values, Map<String, Set<Object>> tags) {
+        boolean isObject() {
+            return types.equals(Set.of("object"));
+        }
+    }
+
+    private final List<Case> cases = new ArrayList<>();
+    private final References references;
+    private final Budget budget;
+    private final String place;
+    private int visited;
+
+    private OneOf(References references, Budget budget, String place) {
+        this.references = references;
+        this.budget = budget;
+        this.place = place;
+    }
+
+    /**
+     * The properties that each branch must write to differ from the others. Pydantic does not list a discriminator as
+     * required if it has a default.
+     *
+     * @throws RefusedSchema unless it is evident that the branches then exclude each other
+     */
+    static List<Set<String>> discriminators(JsonNode branches, References references, Budget budget, String place) {
+        OneOf union = new OneOf(references, budget, place);
+        List<Set<String>> required = new ArrayList<>();
+        for (int i = 0; i < branches.size(); i++) {
+            union.add(i, branches.get(i));
+            required.add(new LinkedHashSet<>());
+        }
+        for (Case one : union.cases) {
+            for (Case other : union.cases) {
+                if (one.branch != other.branch
+                        && !differ(one.types, other.types)
+                        && !differ(one.values, other.values)) {
+                    required.get(one.branch).add(union.discriminator(one, other));
+                }
+            }
+        }
+        return required;
+    }
+
+    private String discriminator(Case one, Case other) {
+        return one.tags.keySet().stream()
+                .filter(name -> one.isObject() && differ(one.tags.get(name), other.tags.getOrDefault(name, Set.of())))
+                .findFirst()
+                .orElseThrow(() -> RefusedSchema.unsupported(
+                        place,
+                        "oneOf",
+                        " unless its schemas differ in type, in const or in a const property: use anyOf"));
+    }
+
+    private static boolean differ(Set<?> one, Set<?> other) {
+        return !one.isEmpty() && !other.isEmpty() && Collections.disjoint(one, other);
+    }
+
+    private void add(int branch, JsonNode given) {
+        if (++visited > MOST_CASES) {
+            throw RefusedSchema.tooLarge("oneOf at " + place + " has more than " + MOST_CASES + " nested schemas");
+        }
+        JsonNode schema = resolved(given);
+        JsonNode nested = schema.has("oneOf") ? schema.get("oneOf") : schema.path("anyOf");
+        if (!nested.isEmpty() && !Keywords.hasAny(schema, List.of("type", "const", "enum"))) {
+            budget.count(nested).forEach(option -> add(branch, option));
+            return;
+        }
+        Set<String> types = new HashSet<>();
+        JsonNode type = schema.path("type");
+        (type.isTextual() ? List.of(type) : budget.count(type))
+                .forEach(name -> types.add(name.asText().replace("integer", "number")));
+        Map<String, Set<Object>> tags = new LinkedHashMap<>();
+        // a property that is required anyway is the first choice
+        budget.count(schema.path("required")).forEach(name -> tags.put(name.asText(), Set.of()));
+        for (Map.Entry<String, JsonNode> property :
+                budget.count(schema.path("properties")).properties()) {
+            tags.put(property.getKey(), values(resolved(property.getValue())));
+        }
+        tags.values().removeIf(Set::isEmpty);
+        cases.add(new Case(branch, types, values(schema), tags));
+    }
+
+    private JsonNode resolved(JsonNode schema) {
+        return schema.has("$ref") && !schema.has("const")
+                ? references.target(schema.get("$ref").asText(), place)
+                : schema;
+    }
+
+    /** The values that a schema lists, if all are scalars. */
+    private Set<Object> values(JsonNode schema) {
+        Set<Object> values = new HashSet<>();
+        for (JsonNode value : schema.has("const") ? List.of(schema.get("const")) : budget.count(schema.path("enum"))) {
+            if (value.isContainerNode()) {
+                return Set.of();
+            }
+            values.add(value.isNumber() ? Double.valueOf(value.doubleValue() + 0.0) : value);
+        }
+        return values;
+    }
+}

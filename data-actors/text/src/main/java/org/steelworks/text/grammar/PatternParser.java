@@ -1,0 +1,289 @@
+package org.steelworks.text.grammar;
+
+import com.ibm.icu.text.UnicodeSet;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.lucene.util.automaton.Automata;
+import org.apache.lucene.util.automaton.Automaton;
+import org.apache.lucene.util.automaton.Transition;
+
+/**
+ * Reads a regular expression in the syntax of ECMA-262, which JSON Schema uses. Python's {@code \A}, {@code \Z}, {@code
+ * (?P<name>} and leading flags are read too, because Pydantic copies them. Lucene's own parser has another syntax.
+ */
+final class PatternParser {
+    private static final int DEEPEST = 50;
+    /** The charge for a look-up in Unicode's tables. */
+    private static final int TABLE_STEPS = 2000;
+    // Until the whole pattern is read, the anchors are two characters that no text contains.
+    private static final int START = Character.MIN_SURROGATE + 1;
+    private static final int END = START + 2;
+
+    private static final Pattern FLAGS = Pattern.compile("\\(\\?[isu]+\\)");
+    private static final Pattern QUANTIFIER = Pattern.compile("(?:[*+?]|\\{(\\d+)(,(\\d*))?})\\??");
+    private static final Pattern OPEN_COUNT = Pattern.compile("\\{(?:,\\d*|\\d+, +\\d+)}");
+    private static final Pattern LOOK_AROUND = Pattern.compile("\\(\\?<?[=!]|\\\\[bB]");
+    private static final Pattern BACK_REFERENCE = Pattern.compile("\\\\[1-9k]|\\(\\?P=");
+    private static final Pattern GROUP = Pattern.compile("\\((?:\\?:|\\?P?<\\w+>|(?!\\?))");
+    private static final Pattern SET_OPERATION = Pattern.compile("\\[:\\^?[a-z]+:]|&&|--\\[");
+    private static final Pattern RANGE_DASH = Pattern.compile("-(?=[^]])");
+    private static final Pattern PROPERTY =
+            Pattern.compile("[pP](?:\\{((?:(?:sc|scx|gc|Script|Script_Extensions|General_Category)=)?\\w+)}|([A-Z]))");
+    private static final Pattern SURROGATE_PAIR =
+            Pattern.compile("u([dD][89abAB]\\p{XDigit}{2})\\\\u([dD][c-fC-F]\\p{XDigit}{2})");
+    private static final Pattern CODE =
+            Pattern.compile("x\\p{XDigit}{2}|u\\p{XDigit}{4}|[ux]\\{(?:10\\p{XDigit}{4}|0?\\p{XDigit}{1,5})}|0(?!\\d)");
+
+    private final String source;
+    private final boolean generous;
+    private final Languages languages;
+    private final String place;
+    private String flags = "";
+    private Matcher taken;
+    private int at;
+
+    private PatternParser(String source, boolean generous, Languages languages, String place) {
+        this.source = source;
+        this.generous = generous;
+        this.languages = languages;
+        this.place = place;
+    }
+
+    /**
+     * The texts that contain a match, as a deterministic automaton without dead states.
+     *
+     * @param generous whether a match in one validator is enough; see {@link CharacterClass}
+     */
+    static Automaton parse(String source, boolean generous, Languages languages, String place) {
+        PatternParser parser = new PatternParser(source, generous, languages, place);
+        if (parser.take(FLAGS)) {
+            parser.flags = parser.taken.group();
+        }
+        Automaton match = parser.alternatives(0);
+        if (parser.at < source.length()) {
+            throw parser.malformed("')' closes no group");
+        }
+        Automaton search = languages.sequence(List.of(languages.anyText(), match, languages.anyText()));
+        return search.getNumStates() == 0 ? search : languages.deterministic(parser.anchored(search));
+    }
+
+    /** Follows the anchors at both ends of a text, and removes them elsewhere. */
+    private Automaton anchored(Automaton marked) {
+        Automaton.Builder result = new Automaton.Builder();
+        for (int state = 0; state <= marked.getNumStates(); state++) {
+            result.createState();
+        }
+        result.setAccept(0, reached(marked, 0, START, END).stream().anyMatch(marked::isAccept));
+        Set<Integer> first = reached(marked, 0, START, START);
+        for (int state = 0; state < marked.getNumStates(); state++) {
+            result.setAccept(
+                    state + 1, reached(marked, state, END, END).stream().anyMatch(marked::isAccept));
+            for (Transition step : Languages.transitions(marked, state)) {
+                if (step.min != START && step.min != END) {
+                    result.addTransition(state + 1, step.dest + 1, step.min, step.max);
+                    if (first.contains(state)) {
+                        result.addTransition(0, step.dest + 1, step.min, step.max);
+                    }
+                }
+            }
+        }
+        return result.finish();
+    }
+
+    private Set<Integer> reached(Automaton marked, int from, int anchor, int otherAnchor) {
+        Set<Integer> reached = new HashSet<>(Set.of(from));
+        Deque<Integer> open = new ArrayDeque<>(reached);
+        while (!open.isEmpty()) {
+            languages.spend(marked.getNumTransitions(open.peek()));
+            for (Transition step : Languages.transitions(marked, open.pop())) {
+                if ((step.min == anchor || step.min == otherAnchor) && reached.add(step.dest)) {
+                    open.push(step.dest);
+                }
+            }
+        }
+        return reached;
+    }
+
+    private Automaton alternatives(int depth) {
+        if (depth > DEEPEST) {
+            throw unsupported("is too large, with groups nested more than " + DEEPEST + " levels deep");
+        }
+        List<Automaton> options = new ArrayList<>();
+        do {
+            List<Automaton> parts = new ArrayList<>();
+            while (at < source.length() && source.charAt(at) != '|' && source.charAt(at) != ')') {
+                parts.add(quantified(atom(depth)));
+            }
+            options.add(languages.sequence(parts));
+        } while (take("|"));
+        return languages.choice(options);
+    }
+
+    private Automaton quantified(Automaton part) {
+        if (!take(QUANTIFIER)) {
+            return part;
+        }
+        char sign = taken.group().charAt(0);
+        if (sign != '{') {
+            return languages.repeat(part, sign == '+' ? 1 : 0, sign == '?' ? 1 : Grammar.UNBOUNDED);
+        }
+        int least = count(taken.group(1));
+        int most = taken.group(2) == null ? least : count(taken.group(3));
+        if (least > most) {
+            throw malformed("the counts are out of order");
+        }
+        return languages.repeat(part, least, most);
+    }
+
+    private static int count(String digits) {
+        return digits.isEmpty() ? Grammar.UNBOUNDED : (int) Math.min(Double.parseDouble(digits), Grammar.UNBOUNDED - 1);
+    }
+
+    private Automaton atom(int depth) {
+        if (take(LOOK_AROUND)) {
+            throw unsupported("needs look-around for '" + taken.group() + "'");
+        }
+        if (take(BACK_REFERENCE)) {
+            throw unsupported("has a back-reference");
+        }
+        if (take(QUANTIFIER) || take(OPEN_COUNT)) {
+            throw malformed("the quantifier repeats nothing, or is not one of *, +, ?, {n}, {n,} and {n,m}");
+        }
+        if (take(GROUP)) {
+            Automaton group = alternatives(depth + 1);
+            if (!take(")")) {
+                throw malformed("')' is missing");
+            }
+            return group;
+        }
+        if (take("(")) {
+            throw unsupported("has a flag or a special group at character " + at);
+        }
+        if (take("^") || take("\\A")) {
+            return Automata.makeChar(START);
+        }
+        if (take("$") || take("\\z") || take("\\Z")) {
+            return Automata.makeChar(END);
+        }
+        CharacterClass dot = flags.contains("s") ? CharacterClass.NONE.negated() : CharacterClass.DOT;
+        CharacterClass one = take(".") ? dot : take("[") ? bracket() : cased(character());
+        return languages.character(generous ? one.possible() : one.certain());
+    }
+
+    private CharacterClass cased(CharacterClass given) {
+        if (!flags.contains("i")) {
+            return given;
+        }
+        languages.spend(Math.min(given.possible().size(), TABLE_STEPS));
+        return given.inAnyCase();
+    }
+
+    private CharacterClass bracket() {
+        boolean negated = take("^");
+        if (source.startsWith("]", at) && source.substring(at + 1).matches("(?s)[^\\[]*].*")) {
+            throw unsupported("has a class that starts with an unescaped ']', which validators read differently");
+        }
+        CharacterClass all = CharacterClass.NONE;
+        while (!take("]")) {
+            if (take(SET_OPERATION)) {
+                throw unsupported("has '" + taken.group() + "' in a class, which validators read differently");
+            }
+            CharacterClass first = character();
+            all = all.or(take(RANGE_DASH) ? range(first, character()) : first);
+            languages.spend(all.possible().getRangeCount());
+        }
+        return negated ? cased(all).negated() : cased(all);
+    }
+
+    private CharacterClass range(CharacterClass first, CharacterClass last) {
+        if (!first.isSingle() || !last.isSingle()) {
+            return first.or(CharacterClass.of('-')).or(last);
+        }
+        int low = first.possible().charAt(0);
+        int high = last.possible().charAt(0);
+        if (low > high) {
+            throw malformed("the range is out of order");
+        }
+        return CharacterClass.of(new UnicodeSet(low, high));
+    }
+
+    private CharacterClass character() {
+        if (!take("\\")) {
+            return CharacterClass.of(next());
+        }
+        if (take(PROPERTY)) {
+            CharacterClass named = property(taken.group(taken.group(1) == null ? 2 : 1));
+            return taken.group().startsWith("P") ? cased(named).negated() : named;
+        }
+        if (take(SURROGATE_PAIR)) {
+            return CharacterClass.of(Character.toCodePoint(
+                    (char) Integer.parseInt(taken.group(1), 16), (char) Integer.parseInt(taken.group(2), 16)));
+        }
+        if (take(CODE)) {
+            return CharacterClass.of(Integer.parseInt(taken.group().replaceAll("[ux{}]", ""), 16));
+        }
+        int letter = next();
+        return switch (letter) {
+            case 'd' -> CharacterClass.DIGIT;
+            case 'D' -> CharacterClass.DIGIT.negated();
+            case 'w' -> CharacterClass.WORD;
+            case 'W' -> CharacterClass.WORD.negated();
+            case 's' -> CharacterClass.SPACE;
+            case 'S' -> CharacterClass.SPACE.negated();
+            case 'b', 't', 'n', 'v', 'f', 'r' -> CharacterClass.of('\b' + "btnvfr".indexOf(letter));
+            default -> {
+                if (letter < 0x80 && Character.isLetterOrDigit(letter)) {
+                    throw unsupported("has the unknown escape \\" + (char) letter);
+                }
+                yield CharacterClass.of(letter);
+            }
+        };
+    }
+
+    private CharacterClass property(String name) {
+        languages.spend(TABLE_STEPS);
+        try {
+            return CharacterClass.of(new UnicodeSet("[\\p{" + name + "}]").removeAllStrings());
+        } catch (IllegalArgumentException e) {
+            throw malformed("the Unicode property is unknown");
+        }
+    }
+
+    private int next() {
+        if (at == source.length()) {
+            throw malformed("it ends within a class or an escape");
+        }
+        int character = source.codePointAt(at);
+        at += Character.charCount(character);
+        return character;
+    }
+
+    private boolean take(String text) {
+        boolean found = source.startsWith(text, at);
+        at += found ? text.length() : 0;
+        return found;
+    }
+
+    private boolean take(Pattern syntax) {
+        taken = syntax.matcher(source).region(at, source.length());
+        boolean found = taken.lookingAt();
+        at = found ? taken.end() : at;
+        return found;
+    }
+
+    private RefusedSchema unsupported(String why) {
+        return RefusedSchema.pattern(place, source, why);
+    }
+
+    private RefusedSchema malformed(String why) {
+        return RefusedSchema.invalid(
+                "the pattern " + RefusedSchema.quoted(source) + " at " + place,
+                "a regular expression, but at character " + at + " " + why);
+    }
+}

@@ -1,0 +1,12 @@
+package org.steelworks.text.grammar;
+
+import java.util.Deque;
+
+/**
+ * A state of a language that has too many states to write out as a {@link Grammar}. Every state that is reached can be
+ * completed. Immutable. Equal states share their cached results.
+ */
+interface Progress {
+    /** Adds the positions that follow without reading a byte. {@code then} follows the whole language. */
+    void expand(Position then, Deque<Position> into);
+}

@@ -1,0 +1,111 @@
+package org.steelworks.text.grammar;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Expands the {@code $ref}s of one schema. A recursive definition is unrolled from the inside: at the innermost level its
+ * recursive references are unsatisfiable, and each further level refers to the one before. So every value can be completed.
+ */
+final class References {
+    private static final int LEVELS = 16;
+    private static final Pattern PERCENT_ESCAPE = Pattern.compile("%([0-7]\\p{XDigit})");
+
+    /** A reference with the keywords next to it. */
+    private record Use(String reference, ObjectNode keywords) {}
+
+    private final JsonNode root;
+    private final Budget budget;
+    private final BiFunction<JsonNode, String, Grammar> compiler;
+    private final List<Use> expanding = new ArrayList<>();
+    private final List<Use> recursive = new ArrayList<>();
+    /** The grammars of {@link #recursive} at the last finished level. */
+    private List<Optional<Grammar>> inner = List.of();
+    /** Whether this is the first reading, which finds the recursive definitions. */
+    private boolean discovering = true;
+
+    References(JsonNode root, Budget budget, BiFunction<JsonNode, String, Grammar> compiler) {
+        this.root = root;
+        this.budget = budget;
+        this.compiler = compiler;
+    }
+
+    /** The grammar of the whole schema. Its size is charged once, however many levels it has. */
+    Grammar unrolled(Supplier<Grammar> whole) {
+        Budget.Size before = budget.size();
+        Optional<Grammar> flat = RefusedSchema.ifSatisfiable(whole);
+        if (flat.isPresent() && recursive.isEmpty()) {
+            return flat.get();
+        }
+        discovering = false;
+        for (int level = 0; level < LEVELS; level++) {
+            budget.rewind(before);
+            List<Optional<Grammar>> grammars = new ArrayList<>();
+            // expanding one definition may find another
+            while (grammars.size() < recursive.size()) {
+                Use use = recursive.get(grammars.size());
+                grammars.add(RefusedSchema.ifSatisfiable(() -> Grammar.shared(expand(use, use.reference))));
+            }
+            inner = grammars;
+        }
+        return whole.get();
+    }
+
+    /** The grammar of a schema with {@code $ref}. */
+    Grammar follow(ObjectNode schema, boolean inSet, String place) {
+        Use use = new Use(schema.remove("$ref").asText(), schema);
+        if (!recursive.contains(use)) {
+            if (!expanding.contains(use)) {
+                return expand(use, place);
+            }
+            recursive.add(use);
+        }
+        if (inSet) {
+            throw RefusedSchema.unsupported(place, "$ref", " to a recursive schema within uniqueItems: use a list");
+        }
+        if (discovering) {
+            // a refusal would hide the rest of the schema; the result of this reading is discarded
+            return JsonGrammar.VALUE;
+        }
+        int index = recursive.indexOf(use);
+        return (index < inner.size() ? inner.get(index) : Optional.<Grammar>empty())
+                .orElseThrow(() -> RefusedSchema.unsatisfiable(
+                        place,
+                        "the recursive schema " + use.reference + " has no value of at most " + LEVELS + " levels"));
+    }
+
+    private Grammar expand(Use use, String place) {
+        JsonNode target = budget.count(target(use.reference, place));
+        expanding.add(use);
+        try {
+            return compiler.apply(Keywords.merged(use.keywords, target, "$ref", use.reference), use.reference);
+        } finally {
+            expanding.remove(expanding.size() - 1);
+        }
+    }
+
+    JsonNode target(String reference, String place) {
+        if (!reference.equals("#") && !reference.startsWith("#/")) {
+            throw RefusedSchema.unsupported(place, "$ref", " outside this schema: use a pointer such as #/$defs/Name");
+        }
+        budget.charge(reference);
+        JsonNode target = root.at(reference.substring(1));
+        if (target.isMissingNode()) {
+            target = root.at(PERCENT_ESCAPE
+                    .matcher(reference.substring(1))
+                    .replaceAll(
+                            code -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 16)))));
+        }
+        if (target.isMissingNode()) {
+            throw RefusedSchema.invalid(place + "/$ref", "a pointer to a part of the schema, unlike " + reference);
+        }
+        return target;
+    }
+}
