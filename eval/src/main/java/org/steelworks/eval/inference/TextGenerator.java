@@ -72,7 +72,7 @@ public record TextGenerator(LanguageModel model) {
         if (ids.length == 0) {
             throw new IllegalArgumentException("the prompt is empty: give a text to continue");
         }
-        return write(ids, settings, pieces, cancelled);
+        return writeWith(TokenText.continuing(model.tokenizer()), ids, settings, pieces, cancelled);
     }
 
     /** The tokens that end an answer in a chat: the {@link #usualStops}, and the end of a message. */
@@ -100,8 +100,14 @@ public record TextGenerator(LanguageModel model) {
         if (!TokenText.spacePrecedesAnswer(words, prompt)) {
             return write(prompt, settings, pieces, cancelled);
         }
+        return writeWith(TokenText.answering(words, prompt), prompt, settings, pieces, cancelled);
+    }
+
+    private Written writeWith(
+            TokenText decoder, int[] prompt, Settings settings, Consumer<String> pieces, BooleanSupplier cancelled)
+            throws IOException {
         StringBuilder text = new StringBuilder();
-        TextStream stream = new TextStream(words, TokenText.answering(words, prompt), pieces.andThen(text::append));
+        TextStream stream = new TextStream(model.tokenizer(), decoder, pieces.andThen(text::append));
         Written written = generate(prompt, settings, stream, cancelled);
         return new Written(written.promptIds(), written.ids(), text.toString(), written.end());
     }

@@ -21,6 +21,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.fixture.SpacedTokenizer;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Sampling;
@@ -70,6 +71,27 @@ class TextGeneratorTest {
         assertThat(written.promptIds()).containsExactly(258, 111);
         assertThat(written.ids()).hasSize(60);
         assertThat(pieces).hasToString(written.text());
+    }
+
+    @Test
+    void aSentencePieceContinuationKeepsItsFirstSpace() throws IOException {
+        List<String> pieces = new ArrayList<>(List.of("a", "▁"));
+        for (char letter = '一'; pieces.size() < 250; letter++) {
+            pieces.addAll(List.of(String.valueOf(letter), "▁" + letter));
+        }
+        Path words = SpacedTokenizer.write(folder.resolve("spaced-words"), pieces);
+        List<String> texts = new ArrayList<>();
+        try (LanguageModel spaced = LanguageModel.load(folder.resolve("model"), words, ModelDevice.cpu(1))) {
+            for (int seed = 0; seed < 20; seed++) {
+                TextGenerator.Settings settings =
+                        new TextGenerator.Settings(1, new Sampling(1, 0, 1, 1, seed), Set.of());
+                texts.add(new TextGenerator(spaced)
+                        .complete("a", settings, piece -> {}, () -> false)
+                        .text());
+            }
+        }
+
+        assertThat(texts).anyMatch(text -> text.matches(" \\p{IsHan}")).anyMatch(text -> text.matches("\\p{IsHan}"));
     }
 
     @Test
