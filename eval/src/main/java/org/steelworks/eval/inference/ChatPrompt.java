@@ -28,13 +28,15 @@ import org.steelworks.text.tokens.Tokenizer;
  * from the template alone: what a message spells like one is text. Safe for any thread while the tokenizer is open.
  */
 public final class ChatPrompt {
+    private final Tokenizer tokenizer;
     private final ChatRenderer renderer;
     private final String source;
     private final Clock clock;
     private final OptionalInt end;
 
     private ChatPrompt(Tokenizer tokenizer, ChatTemplateText text, Clock clock) throws InvalidTokenizer {
-        this.renderer = new ChatRenderer(read(text), tokenizer);
+        this.tokenizer = tokenizer;
+        this.renderer = tokenizer.renderer(read(text));
         this.source = text.text();
         this.clock = clock;
         this.end = end(tokenizer, renderer.endToken());
@@ -94,7 +96,7 @@ public final class ChatPrompt {
      * @throws RefusedConversation as the other
      */
     public int[] ids(ChatRequest request) {
-        return renderer.ids(render(request));
+        return tokenizer.encodeChat(render(request), renderer.tokens());
     }
 
     /** Whether the template ends the prompt of this request inside a reasoning block. */

@@ -15,8 +15,9 @@ interface ChatCoder {
      *
      * @param samples one, unless the conversation had to be split
      * @param writes tests whether a part of the conversation, given by its use and its text, is in a sample
+     * @param omitsText whether some text of a message is in no sample
      */
-    record Coded(List<List<CodedTurn>> samples, BiPredicate<Use, String> writes) {
+    record Coded(List<List<CodedTurn>> samples, BiPredicate<Use, String> writes, boolean omitsText) {
         /** The tokens of the longest sample. */
         int length() {
             return samples.stream().mapToInt(CodedTurn::length).max().orElse(0);

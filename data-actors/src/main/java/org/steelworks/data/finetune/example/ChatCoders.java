@@ -75,7 +75,7 @@ final class ChatCoders {
     private static ChatCoder own(
             Tokenizer tokenizer, ChatTemplateText text, OwnTemplate own, boolean takesTokens, boolean isQwen)
             throws InvalidTokenizer {
-        ChatRenderer renderer = new ChatRenderer(own, tokenizer);
+        ChatRenderer renderer = tokenizer.renderer(own);
         try {
             Matcher spelled = SPECIAL.matcher(
                     own.write(TRIED.messages(), true, OwnTemplate.ANY_DAY).toString());

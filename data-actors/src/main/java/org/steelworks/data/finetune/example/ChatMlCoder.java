@@ -2,6 +2,7 @@ package org.steelworks.data.finetune.example;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.data.finetune.example.ChatCoder.Coded;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.Use;
 import org.steelworks.text.chat.ChatMessage;
@@ -65,7 +66,7 @@ final class ChatMlCoder implements ChatCoder {
     }
 
     private static Coded coded(List<CodedTurn> turns) {
-        return new Coded(List.of(turns), (use, text) -> use != Use.CALL_ID && use != Use.TOOL_NAME);
+        return new Coded(List.of(turns), (use, text) -> use != Use.CALL_ID && use != Use.TOOL_NAME, false);
     }
 
     @Override

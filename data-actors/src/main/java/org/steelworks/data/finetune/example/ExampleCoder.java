@@ -147,6 +147,9 @@ final class ExampleCoder {
         List<List<CodedTurn>> samples = coded.samples();
         int length = coded.length();
         List<Outcome.Note> notes = notes(example);
+        if (coded.omitsText()) {
+            notes.add(Outcome.Note.OMITTED);
+        }
         if (length > longest) {
             samples = switch (tooLong) {
                 case DROP -> List.of();

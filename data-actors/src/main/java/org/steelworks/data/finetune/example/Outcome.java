@@ -88,6 +88,7 @@ sealed interface Outcome {
     enum Note {
         CUT("cut to data.sequence_length"),
         SPLIT("split into several samples, because later prompts do not repeat earlier turns exactly"),
+        OMITTED("has text that the chat template omits; see data.template and data.thinking"),
         UNFLAGGED("has an answer that is flagged to have no loss"),
         UNASKED("begins with an answer, which is only read"),
         UNANSWERED("ends with a question, which is left out");

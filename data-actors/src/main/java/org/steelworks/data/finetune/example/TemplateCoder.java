@@ -39,7 +39,8 @@ final class TemplateCoder implements ChatCoder {
         this.renderer = renderer;
         this.rule = new SampleRule(renderer);
         this.encoder = new PieceEncoder(
-                takesTokens ? text -> tokenizer.encode(text.toString()) : renderer::ids, renderer.tokens());
+                text -> takesTokens ? tokenizer.encode(text.toString()) : tokenizer.encodeChat(text, renderer.tokens()),
+                renderer.tokens());
         this.isQwen = isQwen;
     }
 
@@ -66,7 +67,7 @@ final class TemplateCoder implements ChatCoder {
             left = left.subList(
                     CodedTurn.length(turns) > limit ? Math.max(taken, left.size() - 1) : taken, left.size());
         }
-        return new Coded(samples, writes(coverage));
+        return coded(samples, coverage);
     }
 
     /** Adds the turns of a sample, and returns how many targets they hold. Later prompts may have other ids for the same text. */
@@ -124,10 +125,10 @@ final class TemplateCoder implements ChatCoder {
         MarkedText text = renderer.forTraining(request, true);
         TextCoverage coverage = new TextCoverage(request);
         coverage.add(text);
-        return new Coded(
+        return coded(
                 List.of(List.of(
                         new CodedTurn(encoder.encode(text, 0, text.length()).ids(), NONE))),
-                writes(coverage));
+                coverage);
     }
 
     private ChatRequest request(Talk talk) {
@@ -140,8 +141,12 @@ final class TemplateCoder implements ChatCoder {
         return request;
     }
 
-    private static BiPredicate<Use, String> writes(TextCoverage coverage) {
+    private static Coded coded(List<List<CodedTurn>> samples, TextCoverage coverage) {
         List<TextCoverage.Omitted> omitted = coverage.omitted();
+        return new Coded(samples, writes(coverage, omitted), !omitted.isEmpty());
+    }
+
+    private static BiPredicate<Use, String> writes(TextCoverage coverage, List<TextCoverage.Omitted> omitted) {
         return (use, text) -> switch (use) {
             case TOOLS ->
                 !coverage.omitsTools()

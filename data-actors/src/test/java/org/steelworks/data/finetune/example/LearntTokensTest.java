@@ -101,7 +101,8 @@ class LearntTokensTest {
         assertThat(report).contains("not used: system.");
 
         encode(InventedTemplate.CLOSES_BLOCK.jinja, "{'question': 'Q', 'answer': '<think>Hm.</think>A'}");
-        assertThat(report).contains("answer as answer", "answer (its reasoning): 1 row, such as \"Hm.\"");
+        assertThat(report)
+                .contains("data.thinking", "answer as answer", "answer (its reasoning): 1 row, such as \"Hm.\"");
     }
 
     @Test

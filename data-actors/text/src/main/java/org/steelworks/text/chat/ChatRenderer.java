@@ -5,17 +5,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.steelworks.text.chat.template.value.MarkedText;
-import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * A model's chat template with its tokenizer. Inference and fine-tuning both build their prompts here, so they cannot differ. Safe
- * for any thread while the tokenizer is open.
+ * A model's chat template with its special tokens. Inference and fine-tuning both build their prompts here, so they cannot differ.
+ * Immutable, safe for any thread.
  */
 public final class ChatRenderer {
     private final OwnTemplate template;
-    private final Tokenizer tokenizer;
+
     private final ToolSupport support;
     private final Optional<ChatTemplate> chatMl;
     private final SpelledTokens tokens;
@@ -24,16 +22,17 @@ public final class ChatRenderer {
     /** What the template omits at the end of the last message. Qwen1.5's first template closes it only before a prompt. */
     private final MarkedText closing;
 
-    public ChatRenderer(OwnTemplate template, Tokenizer tokenizer) {
+    /** @param ordinaryTokens the tokenizer's added tokens that are not special */
+    public ChatRenderer(OwnTemplate template, Set<String> specialTokens, Set<String> ordinaryTokens) {
         this.template = template;
-        this.tokenizer = tokenizer;
+
         this.support = ToolSupport.of(template);
         this.chatMl = ChatMlRule.decide(template);
-        Set<String> special = new HashSet<>(tokenizer.special().byText().keySet());
+        Set<String> special = new HashSet<>(specialTokens);
         if (chatMl.isPresent()) {
             special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
         }
-        this.tokens = new SpelledTokens(special, tokenizer.special().ordinary());
+        this.tokens = new SpelledTokens(special, ordinaryTokens);
         String afterAnswer = template.behindAnswer();
         this.closing = MarkedText.of(
                 afterAnswer.isEmpty() && template.beforeAnswer().startsWith(ChatTemplate.END + "\n")
@@ -77,19 +76,5 @@ public final class ChatRenderer {
     public MarkedText forTraining(ChatRequest adapted, boolean isPrompt) {
         MarkedText text = template.write(adapted, isPrompt, OwnTemplate.ANY_DAY);
         return isPrompt || closing.length() == 0 ? text : text.plus(closing);
-    }
-
-    /** The ids of rendered text. A special token that a message spells is encoded as text. */
-    public int[] ids(MarkedText text) {
-        List<SpelledTokens.Piece> pieces = tokens.cut(text);
-        return pieces.size() == 1
-                ? ids(pieces.get(0))
-                : pieces.stream()
-                        .flatMapToInt(piece -> IntStream.of(ids(piece)))
-                        .toArray();
-    }
-
-    private int[] ids(SpelledTokens.Piece piece) {
-        return piece.isLiteral() ? tokenizer.encodeLiterally(piece.text()) : tokenizer.encode(piece.text());
     }
 }

@@ -12,6 +12,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.chat.ChatRenderer;
+import org.steelworks.text.chat.OwnTemplate;
+import org.steelworks.text.chat.SpelledTokens;
+import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
  * Turns text into token ids and back, exactly as transformers does with the same files: only {@link #encodePrompt} adds special
@@ -144,6 +148,25 @@ public final class Tokenizer implements AutoCloseable {
      */
     public int[] encodeLiterally(String text) {
         return engine.encodeLiterally(valid(text));
+    }
+
+    /** A chat template with the added tokens of this tokenizer. */
+    public ChatRenderer renderer(OwnTemplate template) {
+        return new ChatRenderer(template, special().byText().keySet(), special().ordinary());
+    }
+
+    /** The ids of a rendered conversation. A special token that a message spells is encoded as text. */
+    public int[] encodeChat(MarkedText text, SpelledTokens tokens) {
+        List<SpelledTokens.Piece> pieces = tokens.cut(text);
+        return pieces.size() == 1
+                ? ids(pieces.get(0))
+                : pieces.stream()
+                        .flatMapToInt(piece -> IntStream.of(ids(piece)))
+                        .toArray();
+    }
+
+    private int[] ids(SpelledTokens.Piece piece) {
+        return piece.isLiteral() ? encodeLiterally(piece.text()) : encode(piece.text());
     }
 
     private static String valid(String text) {
