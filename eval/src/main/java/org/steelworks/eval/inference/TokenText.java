@@ -52,7 +52,8 @@ public final class TokenText {
         return text;
     }
 
-    static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
+    /** Whether a chat prompt leaves the space before the answer to the model. */
+    public static boolean spacePrecedesAnswer(Tokenizer tokenizer, int[] prompt) {
         int[] last = Arrays.copyOfRange(prompt, Math.max(0, prompt.length - PLAIN_OPENING.length()), prompt.length);
         return tokenizer.decode(last, false).endsWith(PLAIN_OPENING);
     }

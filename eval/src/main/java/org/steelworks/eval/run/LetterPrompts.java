@@ -100,8 +100,11 @@ final class LetterPrompts {
             return new Asked(read, tokens.context(), tokens.continuations(), fitted, cut);
         }
         if (letters.isEmpty()) {
-            // all prompts end alike; an answer in a chat begins on a line of its own
-            letters = Arrays.stream(LetterTokens.behind(task.inChat() ? "\n" : read, words))
+            // all prompts end alike
+            letters = Arrays.stream(
+                            task.inChat()
+                                    ? LetterTokens.inChat(ids(fitted.text()), words)
+                                    : LetterTokens.behind(read, words))
                     .mapToObj(letter -> new int[] {letter})
                     .toList();
         }

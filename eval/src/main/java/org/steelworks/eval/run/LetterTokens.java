@@ -2,6 +2,7 @@ package org.steelworks.eval.run;
 
 import java.io.IOException;
 import java.util.Arrays;
+import org.steelworks.eval.inference.TokenText;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -33,6 +34,17 @@ final class LetterTokens {
             letters[i] = tokens.of(ChoiceItem.LETTERS.get(i));
         }
         return letters;
+    }
+
+    /** An answer in a chat begins on a line of its own, or in the plain format with a space, which most tokenizers join to the letter. */
+    static int[] inChat(int[] prompt, Tokenizer words) throws IOException {
+        if (TokenText.spacePrecedesAnswer(words, prompt)) {
+            return ChoiceItem.LETTERS.stream()
+                    .map(letter -> words.encode(": " + letter))
+                    .mapToInt(ids -> ids[ids.length - 1])
+                    .toArray();
+        }
+        return behind("\n", words);
     }
 
     private int of(String letter) throws IOException {

@@ -49,6 +49,15 @@ class LetterTokensTest {
         }
     }
 
+    @Test
+    void lettersFollowASpaceInThePlainFormat() throws IOException {
+        try (Tokenizer words = spaced("\u2581D")) {
+            assertThat(LetterTokens.inChat(words.encode("User: x\n\nAssistant:"), words))
+                    .containsExactly(A + 5, A + 6, A + 7, A + 8);
+            assertThat(LetterTokens.inChat(words.encode("assistant\n"), words)).containsExactly(A, A + 1, A + 2, A + 3);
+        }
+    }
+
     private Tokenizer spaced(String... more) throws IOException {
         List<String> pieces = new ArrayList<>(List.of("A", "B", "C", "D", "\u2581", "\u2581A", "\u2581B", "\u2581C"));
         pieces.addAll(List.of(more));
