@@ -12,7 +12,7 @@ import org.steelworks.core.hub.HubUse;
  * @param models pinned
  * @param step that the job has reached
  * @param replyTo where its updates go
- * @param run reads the recipe and makes the run's behaviour; throws {@code RecipeException} where it is refused
+ * @param run makes the run's behaviour, which begins by reading the recipe
  * @param confined whether the node's hub token must not be used
  */
 public record DownloadRequest(

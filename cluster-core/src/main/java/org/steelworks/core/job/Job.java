@@ -14,6 +14,7 @@ import org.steelworks.core.spec.RunKind;
  * @param workers granted to its run, or wanted after a scale
  * @param newChapter whether it may go on with workers whose fingerprint differs, until the next step is recorded
  * @param owner null where it is not known
+ * @param inputs all that it may use; null: no limit
  */
 record Job(
         JobId id,
@@ -35,7 +36,8 @@ record Job(
         long submittedMs,
         long changedMs,
         boolean newChapter,
-        JobOwner owner) {
+        JobOwner owner,
+        JobInputs inputs) {
 
     /** See {@link RunKind#trains}. */
     boolean trains() {
@@ -68,7 +70,8 @@ record Job(
                 event.atMs(),
                 event.atMs(),
                 false,
-                event.owner());
+                event.owner(),
+                event.inputs());
     }
 
     Job to(JobState next, Reason why, long atMs) {
@@ -157,7 +160,8 @@ record Job(
                 submittedMs,
                 job.changedMs,
                 job.newChapter,
-                owner);
+                owner,
+                inputs);
     }
     /** A mutable copy of the values that events change. */
     private final class Draft {

@@ -14,16 +14,66 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
-/** Finds out what a change means that somebody asks for: reads its recipe, where it has one, and asks the rules. */
+/** Decides a requested change with the rules. Only {@link #read} opens the files that a recipe names. */
 record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
 
-    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change) {
+    /**
+     * A recipe to read.
+     *
+     * @param runRecipe that of the job whose run it continues, and whose commits of hub models it keeps; or null
+     * @param runDir the folder of that job, or null
+     */
+    record Source(String text, String name, String folder, String runRecipe, String runDir) {}
+
+    /** The recipe that {@link #decide} needs for a change; null if it needs none. */
+    Source source(JobTable table, JobScheduler.Change change) {
+        if (change instanceof JobScheduler.Revise revise && table.submission(revise.clientKey()) != null) {
+            return new Source(revise.recipe(), revise.recipeName(), revise.folder(), null, null);
+        }
+        if (!(change instanceof JobScheduler.Submit submit)) {
+            return null;
+        }
+        SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
+        JobTable.Submission earlier = table.submission(submit.clientKey());
+        if (outcome == null) {
+            return source(submit, lastIn(table, submit.dir()));
+        }
+        return outcome instanceof SubmitRule.Refuse && earlier != null
+                ? source(submit, table.find(earlier.job()))
+                : null;
+    }
+
+    private static Source source(JobScheduler.Submit submit, Job job) {
+        return new Source(
+                submit.recipe(),
+                submit.recipeName(),
+                submit.folder(),
+                job == null ? null : job.recipe(),
+                job == null ? null : job.dir());
+    }
+
+    private static Job lastIn(JobTable table, String dir) {
+        return table.all().stream()
+                .filter(job -> job.dir().equals(dir))
+                .reduce((earlier, later) -> later)
+                .orElse(null);
+    }
+
+    /** Blocks, so it must not run in the scheduler's actor. */
+    Recipe read(Source source) {
+        RecipeReader reader =
+                source.runRecipe() == null ? recipes : recipes.resuming(source.runRecipe(), Path.of(source.runDir()));
+        return reader.read(source.text(), source.name(), Path.of(source.folder()), Overrides.none());
+    }
+
+    /** @param reading of the change's {@link Source}; null if it has none */
+    ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading reading) {
         long now = clock.millis();
         try {
             if (change instanceof JobScheduler.Submit submit) {
-                return submit(table, submit, now);
+                return submit(table, submit, reading, now);
             } else if (change instanceof JobScheduler.Revise revise) {
-                return revise(table, revise, now);
+                return revise(table, revise, reading, now);
             }
         } catch (RecipeException e) {
             return ChangeRule.refuse(Cause.INVALID_RECIPE, e.getMessage(), "Correct the recipe and try again");
@@ -42,14 +92,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         return ChangeRule.scale(table, (JobScheduler.Scale) change, now);
     }
 
-    private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, long now) {
+    private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading reading, long now) {
         SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
         if (outcome == null) {
-            Job before = table.all().stream()
-                    .filter(job -> job.dir().equals(submit.dir()))
-                    .reduce((earlier, later) -> later)
-                    .orElse(null);
-            Recipe recipe = recipe(submit, before);
+            Job before = lastIn(table, submit.dir());
+            Recipe recipe = reading.get();
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
             }
@@ -61,7 +108,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
-            return earlier != null && repeats(table.find(earlier.job()), submit)
+            return earlier != null && repeats(table.find(earlier.job()), submit, reading)
                     ? new ChangeRule.Same(table.find(earlier.job()), null)
                     : new ChangeRule.Refuse(refused.answer());
         }
@@ -89,12 +136,6 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         return ChangeRule.refuse(Cause.NOT_FOUND, "no job was submitted under the key '" + key + "'", "Submit it");
     }
 
-    /** @param job whose run it continues, and whose commits of hub models it keeps; or null */
-    private Recipe recipe(JobScheduler.Submit submit, Job job) {
-        RecipeReader reader = job == null ? recipes : recipes.resuming(job.recipe(), Path.of(job.dir()));
-        return reader.read(submit.recipe(), submit.recipeName(), Path.of(submit.folder()), Overrides.none());
-    }
-
     /** A recipe without {@code data.template} takes that of the job whose run it continues. */
     private Recipe resuming(Recipe recipe, Job job) {
         return TemplateDefault.applies(recipe) ? TemplateDefault.ofRun(recipe, fixedKeys(job)) : recipe;
@@ -108,9 +149,9 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         return recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), Path.of(job.dir()));
     }
 
-    private boolean repeats(Job job, JobScheduler.Submit submit) {
+    private boolean repeats(Job job, JobScheduler.Submit submit, RecipeReading reading) {
         try {
-            Recipe recipe = resuming(recipe(submit, job), job);
+            Recipe recipe = resuming(reading.get(), job);
             return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
                     .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
         } catch (RecipeException notThatOfAJob) {
@@ -118,15 +159,14 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         }
     }
 
-    private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, long now) {
+    private ChangeRule.Outcome revise(JobTable table, JobScheduler.Revise revise, RecipeReading reading, long now) {
         JobTable.Submission earlier = table.submission(revise.clientKey());
         if (earlier == null) {
             return unknownKey(revise.clientKey());
         }
         Job job = table.find(earlier.job());
         Path folder = Path.of(revise.folder());
-        Recipe recipe =
-                withWeightsOf(job, recipes.read(revise.recipe(), revise.recipeName(), folder, Overrides.none()));
+        Recipe recipe = withWeightsOf(job, reading.get());
         List<String> differences = recipes.fixedKeys(recipe.resolvedYaml(), revise.recipeName(), folder)
                 .differences(recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), folder));
         return ReviseRule.decide(table, job, revise, recipe, differences, now);

@@ -20,6 +20,7 @@ public sealed interface JobEvent {
      * @param requestDigest of everything that was asked, to tell a repeated submit from another one with the same key
      * @param recipe resolved text
      * @param owner absent: not known
+     * @param inputs all that the job may use; absent: no limit
      */
     record Submitted(
             long fence,
@@ -35,7 +36,8 @@ public sealed interface JobEvent {
             long steps,
             int minWorkers,
             int maxWorkers,
-            JobOwner owner)
+            JobOwner owner,
+            JobInputs inputs)
             implements JobEvent {}
 
     /** Workers were granted and a run started, the {@code attempt}th of this job. */

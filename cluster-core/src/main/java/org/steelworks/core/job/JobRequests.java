@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
@@ -24,6 +25,9 @@ final class JobRequests {
     private final JobWatch watch;
     private final Clock clock;
     private final Runnable queueChanged;
+    private final ActorRef<Command> self;
+    /** Changes whose recipes are being read. */
+    private final AtomicInteger reading = new AtomicInteger();
     /** Changes that wait for the journal, and reads that wait until the jobs are loaded. */
     private final Deque<Command> waiting = new ArrayDeque<>();
     /** Jobs whose submit was refused as in doubt, and then turned out to be in the journal. */
@@ -32,7 +36,14 @@ final class JobRequests {
     private JobTable table;
 
     JobRequests(
-            JobChanges changes, JournalLink journal, Runs runs, JobWatch watch, Clock clock, Runnable queueChanged) {
+            JobChanges changes,
+            JournalLink journal,
+            Runs runs,
+            JobWatch watch,
+            Clock clock,
+            Runnable queueChanged,
+            ActorRef<Command> self) {
+        this.self = self;
         this.changes = changes;
         this.journal = journal;
         this.runs = runs;
@@ -122,8 +133,31 @@ final class JobRequests {
         }
     }
 
-    private void make(Change change) {
-        ChangeRule.Outcome outcome = changes.decide(table, change);
+    /** Other jobs may change while a recipe is read, so the result counts only if the same recipe is still needed. */
+    private void make(Change asked) {
+        JobScheduler.WithRecipe read = asked instanceof JobScheduler.WithRecipe with ? with : null;
+        Change change = read == null ? asked : read.change();
+        JobChanges.Source source = changes.source(table, change);
+        if (source == null) {
+            apply(asked, changes.decide(table, change, null));
+        } else if (read != null && read.source().equals(source)) {
+            apply(asked, changes.decide(table, change, read.reading()));
+        } else if (reading.get() >= MAX_WAITING) {
+            refuse(
+                    change.replyTo(),
+                    Cause.UNAVAILABLE,
+                    MAX_WAITING + " recipes are already being read",
+                    "Try again later");
+        } else {
+            reading.incrementAndGet();
+            RecipeReading.start(source.name(), () -> changes.read(source), result -> {
+                reading.decrementAndGet();
+                self.tell(new JobScheduler.WithRecipe(change, source, result));
+            });
+        }
+    }
+
+    private void apply(Change change, ChangeRule.Outcome outcome) {
         if (outcome instanceof ChangeRule.Refuse refused) {
             change.replyTo().tell(refused.answer());
         } else if (outcome instanceof ChangeRule.Same same) {

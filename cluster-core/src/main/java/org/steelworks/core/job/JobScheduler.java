@@ -27,8 +27,8 @@ import org.steelworks.core.recipe.RecipeReader;
  * when the last scheduler ended are launched again with {@code resume}.
  *
  * <p>While the journal takes no writes, runs go on, jobs are shown as they were last, and changes are refused with
- * {@link JobAnswer.Cause#UNAVAILABLE}; what happens to runs meanwhile is written once it does. Reads recipe files: runs on the
- * blocking dispatcher.
+ * {@link JobAnswer.Cause#UNAVAILABLE}; what happens to runs meanwhile is written once it does. It looks for job folders, so it
+ * runs on the blocking dispatcher. Recipes are read on other threads.
  */
 public final class JobScheduler {
     /** Whoever registers under this key hears of every job: all of them at first, then each change. */
@@ -53,6 +53,14 @@ public final class JobScheduler {
         ActorRef<JobAnswer> replyTo();
     }
 
+    /** A change whose recipe has been read. */
+    record WithRecipe(Change change, JobChanges.Source source, RecipeReading reading) implements Change {
+        @Override
+        public ActorRef<JobAnswer> replyTo() {
+            return change.replyTo();
+        }
+    }
+
     /**
      * Makes a job.
      *
@@ -64,6 +72,7 @@ public final class JobScheduler {
      * @param name what its owner calls it, null: its id
      * @param priority higher starts first
      * @param owner whose token asks, null where no token does
+     * @param inputs all that the job may use; null: no limit
      */
     public record Submit(
             String clientKey,
@@ -74,8 +83,23 @@ public final class JobScheduler {
             String name,
             int priority,
             JobOwner owner,
+            JobInputs inputs,
             ActorRef<JobAnswer> replyTo)
-            implements Change, JobMessage {}
+            implements Change, JobMessage {
+        /** A job that may use any file. */
+        public Submit(
+                String clientKey,
+                String recipe,
+                String recipeName,
+                String folder,
+                String dir,
+                String name,
+                int priority,
+                JobOwner owner,
+                ActorRef<JobAnswer> replyTo) {
+            this(clientKey, recipe, recipeName, folder, dir, name, priority, owner, null, replyTo);
+        }
+    }
 
     /**
      * Finds the job that a submit repeats. It makes no job and reads no file, so it may be asked before the submit is authorized.

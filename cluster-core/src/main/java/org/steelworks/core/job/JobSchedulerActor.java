@@ -90,7 +90,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
         this.requests = new JobRequests(
-                new JobChanges(settings, recipes, clock), journal, runs, watch, clock, () -> queueChanged = true);
+                new JobChanges(settings, recipes, clock),
+                journal,
+                runs,
+                watch,
+                clock,
+                () -> queueChanged = true,
+                context.getSelf());
         this.notices = context.spawnAnonymous(NoticeBoard.create());
         journal.open(0, this.holds);
         timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.nio.file.Path;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -11,6 +12,14 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 @FunctionalInterface
 public interface RunLauncher {
     Behavior<RunCommand> launch(RunRequest request);
+
+    /**
+     * Checks that a job's recipe still leads only to the inputs that it was accepted with. It is called before the recipe is read,
+     * on a thread that may block.
+     *
+     * @throws org.steelworks.core.recipe.RecipeException if it leads to anything else
+     */
+    default void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) {}
 
     /** Makes the behaviour that downloads a job's hub models and then runs it. */
     default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {

@@ -19,6 +19,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param newChapter whether it may go on with workers whose fingerprint differs from those before: said at each launch after
  *     such a resume until a step has been recorded
  * @param confined see {@link JobOwner#confined}
+ * @param inputs all that the job may use; null: no limit
  */
 public record RunRequest(
         JobId job,
@@ -30,4 +31,20 @@ public record RunRequest(
         ActorRef<RunUpdate> replyTo,
         ActorRef<JobScheduler.Command> jobs,
         boolean newChapter,
-        boolean confined) {}
+        boolean confined,
+        JobInputs inputs) {
+    /** The run of a job that may use any file. */
+    public RunRequest(
+            JobId job,
+            Recipe recipe,
+            Path dir,
+            boolean resume,
+            int workers,
+            long fence,
+            ActorRef<RunUpdate> replyTo,
+            ActorRef<JobScheduler.Command> jobs,
+            boolean newChapter,
+            boolean confined) {
+        this(job, recipe, dir, resume, workers, fence, replyTo, jobs, newChapter, confined, null);
+    }
+}

@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -61,17 +60,9 @@ final class Runs {
         ActorRef<JobScheduler.Command> self = context.getSelf();
         JobId id = job.id();
         long number = ++numbers;
-        Recipe recipe = null;
         String refusal = resume && job.trains() && !Files.isDirectory(Path.of(job.dir()))
                 ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
                 : "";
-        // after a takeover this node may lack even the configuration of a hub model, so such a recipe is read later
-        List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE, Path.of(job.dir()));
-        try {
-            recipe = models.isEmpty() ? recipe(job) : null;
-        } catch (RecipeException e) {
-            refusal = e.getMessage();
-        }
         if (!refusal.isEmpty()) {
             RunSlot none = new RunSlot(number, restarts, stepBefore, job.minWorkers(), null, null);
             RunUpdate failed = new RunUpdate.Failed(job.step(), refusal);
@@ -85,13 +76,29 @@ final class Runs {
             return Behaviors.same();
         }));
         boolean confined = JobOwner.confines(job.owner());
-        Function<Recipe, Behavior<RunCommand>> run = read -> launcher.launch(new RunRequest(
-                id, read, Path.of(job.dir()), resume, job.workers(), fence, updates, self, job.newChapter(), confined));
+        Behavior<RunCommand> run = RecipeReading.before(
+                () -> recipe(job),
+                reading -> reading.refusal() != null
+                        ? failed(job, reading.refusal(), updates)
+                        : launcher.launch(new RunRequest(
+                                id,
+                                reading.recipe(),
+                                Path.of(job.dir()),
+                                resume,
+                                job.workers(),
+                                fence,
+                                updates,
+                                self,
+                                job.newChapter(),
+                                confined,
+                                job.inputs())));
+        // after a takeover this node may lack even the configuration of a hub model, so downloads come first
+        List<HubUse> models = recipes.hubNames(job.recipe(), RECIPE, Path.of(job.dir()));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
                 models.isEmpty()
-                        ? run.apply(recipe)
-                        : launcher.downloadAndLaunch(new DownloadRequest(
-                                models, job.step(), updates, () -> run.apply(recipe(job)), confined)),
+                        ? run
+                        : launcher.downloadAndLaunch(
+                                new DownloadRequest(models, job.step(), updates, () -> run, confined)),
                 DispatcherSelector.blocking());
         context.watch(actor);
         actors.put(actor, id);
@@ -101,10 +108,36 @@ final class Runs {
         }
     }
 
+    private static Behavior<RunCommand> failed(Job job, RecipeException refusal, ActorRef<RunUpdate> updates) {
+        updates.tell(new RunUpdate.Failed(job.step(), refusal.getMessage()));
+        return Behaviors.receiveMessage(command -> {
+            if (command instanceof RunCommand.ChangeData asked) {
+                refuse(asked, refusal);
+            }
+            return Behaviors.same();
+        });
+    }
+
+    private static void refuse(RunCommand.ChangeData asked, RecipeException refusal) {
+        asked.replyTo()
+                .tell(new JobAnswer.Refused(
+                        JobAnswer.Cause.INVALID_RECIPE,
+                        refusal.getMessage(),
+                        "Restore the files that the recipe needs"));
+    }
+
+    private Recipe storedRecipe(Job job) {
+        Path dir = Path.of(job.dir());
+        if (job.inputs() != null) {
+            launcher.requireInputs(job.recipe(), dir, job.owner(), job.inputs());
+        }
+        return recipes.read(job.recipe(), RECIPE, dir, Overrides.none());
+    }
+
     /** The job's recipe; a job that was scaled below {@code cluster.workers.min} waits for no more workers than it may have. */
     private Recipe recipe(Job job) {
         Path dir = Path.of(job.dir());
-        Recipe recipe = recipes.read(job.recipe(), RECIPE, dir, Overrides.none());
+        Recipe recipe = storedRecipe(job);
         return !job.trains() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
                 ? recipe
                 : recipes.read(
@@ -121,15 +154,13 @@ final class Runs {
             slot.actor().tell(asked);
             return;
         }
-        try {
-            Path dir = Path.of(job.dir());
-            Recipe recipe = recipes.read(job.recipe(), RECIPE, dir, Overrides.none());
-            context.spawnAnonymous(launcher.changeData(new DataRequest(job.id(), recipe, dir, fence, asked)));
-        } catch (RecipeException e) {
-            asked.replyTo()
-                    .tell(new JobAnswer.Refused(
-                            JobAnswer.Cause.INVALID_RECIPE, e.getMessage(), "Restore the files that the recipe needs"));
-        }
+        context.spawnAnonymous(RecipeReading.<Void>before(() -> storedRecipe(job), reading -> {
+            if (reading.refusal() != null) {
+                refuse(asked, reading.refusal());
+                return Behaviors.stopped();
+            }
+            return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, asked));
+        }));
     }
 
     /** The run of a job, or null. */

@@ -116,7 +116,8 @@ final class SubmitRule {
                 trains ? recipe.spec().train().steps() : 0,
                 trains ? recipe.spec().cluster().minWorkers() : 0,
                 trains ? recipe.spec().cluster().maxWorkers() : 0,
-                submit.owner()));
+                submit.owner(),
+                submit.inputs()));
     }
 
     /** Workers without which it, or a stage of it, cannot run. */

@@ -18,7 +18,7 @@ class ChangeRuleTest {
     /** A job in a state. */
     private static JobTable in(JobState state) {
         JobTable table = new JobTable();
-        table.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null));
+        table.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
         if (state != JobState.QUEUED) {
             table.apply(new JobEvent.Launched(1, 6, ID, 1, 2));
         }
@@ -87,7 +87,7 @@ class ChangeRuleTest {
     void shouldNotResumeInAFolderWhereAnotherJobWorks() {
         JobTable table = in(JobState.STOPPED);
         table.apply(new JobEvent.Submitted(
-                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null));
+                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
 
         assertThat(name(ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), 10)))
                 .isEqualTo("FOLDER_IN_USE");
@@ -100,7 +100,7 @@ class ChangeRuleTest {
         assertThat(name(ChangeRule.scale(in(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
         JobTable cleaning = new JobTable();
-        cleaning.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null));
+        cleaning.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
         assertThat(name(ChangeRule.scale(cleaning, new JobScheduler.Scale(JOB, 3, null), 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }

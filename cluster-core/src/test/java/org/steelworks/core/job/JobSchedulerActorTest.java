@@ -13,6 +13,9 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -56,6 +59,7 @@ class JobSchedulerActorTest {
     private TestProbe<JobAnswer> answers;
     private TestProbe<JobView> views;
     private boolean holds;
+    private volatile Supplier<ModelSpec> model = () -> MODEL;
 
     @BeforeEach
     void start() throws IOException {
@@ -77,7 +81,7 @@ class JobSchedulerActorTest {
         Clock clock = Clock.fixed(Instant.ofEpochMilli(1_000_000), ZoneOffset.UTC);
         scheduler = kit.spawn(JobScheduler.create(
                 settings,
-                new RecipeReader(path -> MODEL),
+                new RecipeReader(path -> model.get()),
                 request -> Behaviors.setup(context -> {
                     launches.getRef().tell(request);
                     return Behaviors.receiveMessage(command -> {
@@ -142,6 +146,41 @@ class JobSchedulerActorTest {
                         .id())
                 .isEqualTo(earlier);
         assertThat(submit("new", recipe.replace("@", ", weight: 1.0"), null)).isInstanceOf(JobAnswer.Refused.class);
+    }
+
+    @Test
+    void shouldAnswerOtherRequestsWhileAModelIsRead() throws InterruptedException {
+        Semaphore entered = new Semaphore(0);
+        Semaphore released = new Semaphore(0);
+        model = () -> {
+            entered.release();
+            released.acquireUninterruptibly();
+            return MODEL;
+        };
+        scheduler.tell(new JobScheduler.Submit(
+                null, RECIPE, "recipe.yaml", folder.toString(), null, null, 0, null, answers.getRef()));
+        assertThat(entered.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        scheduler.tell(new JobScheduler.ListJobs(null, 1, answers.getRef()));
+        answers.expectMessageClass(JobAnswer.Listed.class, DEADLINE);
+        released.release();
+        answers.expectMessageClass(Accepted.class, DEADLINE);
+
+        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        assertThat(entered.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
+        answers.expectMessageClass(Accepted.class, DEADLINE);
+        released.release();
+        commands.expectMessage(DEADLINE, new RunCommand.Stop());
+    }
+
+    @Test
+    void shouldRefuseOnlyTheSubmitWhoseReadingFails() {
+        model = () -> {
+            throw new StackOverflowError();
+        };
+        assertThat(((JobAnswer.Refused) submit(null, RECIPE, null)).cause()).isEqualTo(JobAnswer.Cause.INVALID_RECIPE);
+        model = () -> MODEL;
+        assertThat(submitted().id()).isEqualTo(FIRST);
     }
 
     @Test

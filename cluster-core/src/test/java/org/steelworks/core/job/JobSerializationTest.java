@@ -35,7 +35,22 @@ class JobSerializationTest {
     static Stream<JobEvent> events() {
         return Stream.of(
                 new JobEvent.SchedulerStarted(1, 2, "n"),
-                new JobEvent.Submitted(1, 2, "j", null, "d", "n", "pretrain", "kind: x", "/d", 3, 4, 5, 6, null),
+                new JobEvent.Submitted(
+                        1,
+                        2,
+                        "j",
+                        null,
+                        "d",
+                        "n",
+                        "pretrain",
+                        "kind: x",
+                        "/d",
+                        3,
+                        4,
+                        5,
+                        6,
+                        null,
+                        new JobInputs(List.of("/a"), List.of("/b"), List.of("c/d"), List.of(List.of("e", "f")))),
                 new JobEvent.Launched(1, 2, "j", 1, 2),
                 new JobEvent.Running(1, 2, "j", 3, 4, 5),
                 new JobEvent.Regrouped(1, 2, "j", 3, 4, 5),

@@ -12,7 +12,7 @@ class JobTableTest {
         JobTable table = new JobTable();
         table.apply(new JobEvent.SchedulerStarted(1, 0, "n"));
         table.apply(new JobEvent.Submitted(
-                1, 5, "pretrain-0001", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null));
+                1, 5, "pretrain-0001", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
         return table;
     }
 
@@ -53,7 +53,7 @@ class JobTableTest {
         assertThat(table.order(JOB)).as("pages go on behind it").isEqualTo(1);
         assertThat(table.order(new JobId("none"))).isZero();
         table.apply(new JobEvent.Submitted(
-                1, 7, "pretrain-0002", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null));
+                1, 7, "pretrain-0002", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
         assertThat(table.find(new JobId("pretrain-0002")).order()).isEqualTo(2);
     }
 

@@ -26,7 +26,7 @@ class ReviseRuleTest {
 
     private static JobEvent.Submitted submitted(String id, String dir) {
         return new JobEvent.Submitted(
-                1, 5, id, id, "digest", id, "pretrain", same.resolvedYaml(), dir, 0, 20, 2, 4, null);
+                1, 5, id, id, "digest", id, "pretrain", same.resolvedYaml(), dir, 0, 20, 2, 4, null, null);
     }
 
     static Stream<Arguments> decisions() {

@@ -13,12 +13,14 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -99,6 +101,23 @@ public final class ModelFolder implements Closeable {
                 throw e;
             }
         }
+    }
+
+    /**
+     * Opens a model for its configuration, tokenizer and prompt. Of a checkpoint only the manifest is read, so its weights must not be
+     * used.
+     */
+    public static ModelFolder describe(Path path) throws IOException {
+        Path folder = path.toAbsolutePath().normalize();
+        if (!Files.isDirectory(folder)
+                || PeftConfig.isIn(folder)
+                || Files.isRegularFile(folder.resolve("config.json"))) {
+            return open(path);
+        }
+        CheckpointLocation.Found found = Files.exists(folder.resolve(Manifest.FILE))
+                ? new CheckpointLocation.Found(CheckpointFolder.open(new DirectoryStore(folder), ""), List.of())
+                : CheckpointLocation.newest(folder, checkpoint -> null);
+        return of(found, new CheckpointWeights(found.checkpoint()), placesAround(folder));
     }
 
     /** Whether a path is a PEFT adapter, or a checkpoint or run of LoRA. */

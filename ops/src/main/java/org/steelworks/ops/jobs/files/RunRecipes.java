@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
@@ -24,17 +23,17 @@ public final class RunRecipes {
     }
 
     /** @param file a configuration, or the folder of a model, checkpoint or run */
-    private static ModelSpec modelConfig(Path file) {
+    public static ModelSpec modelConfig(Path file) {
         try {
             if (Files.isDirectory(file)) {
-                try (ModelFolder model = ModelFolder.open(file)) {
+                try (ModelFolder model = ModelFolder.describe(file)) {
                     return model.spec();
                 }
             }
             return ModelConfigReader.read(Files.readString(file), file.toString());
         } catch (FormatException e) {
-            // an adapter that cannot be used is a problem of the recipe's key
-            throw PeftConfig.isIn(file) ? new IllegalArgumentException(e.getMessage(), e) : e;
+            // a model that cannot be used is a problem of the recipe's key
+            throw new IllegalArgumentException(e.getMessage(), e);
         } catch (IOException e) {
             throw new UncheckedIOException(file + " cannot be read: " + e.getMessage(), e);
         }

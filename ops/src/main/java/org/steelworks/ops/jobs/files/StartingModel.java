@@ -37,7 +37,7 @@ public record StartingModel(
             Path tokenizer = named == null ? init : named;
             return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
         }
-        try (ModelFolder folder = ModelFolder.open(init)) {
+        try (ModelFolder folder = ModelFolder.describe(init)) {
             Path tokenizer = Optional.ofNullable(named)
                     .or(folder::tokenizer)
                     .orElseThrow(() -> new InvalidTokenizer(
@@ -60,7 +60,7 @@ public record StartingModel(
      *
      * @param model without {@code init} where an earlier stage will pretrain it
      */
-    static String defaultTemplate(ModelSource model) {
+    public static String defaultTemplate(ModelSource model) {
         try {
             if (model.init() != null) {
                 StartingModel start = of(model);

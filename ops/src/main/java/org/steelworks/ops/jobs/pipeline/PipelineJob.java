@@ -262,6 +262,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 name,
                 priority,
                 own == null || own.owner() == null ? null : own.owner().ofStages(),
+                request.inputs() == null ? null : request.inputs().with(request.dir()),
                 replyTo));
     }
 

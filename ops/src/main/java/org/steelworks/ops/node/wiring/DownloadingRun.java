@@ -17,7 +17,6 @@ import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
-import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.ops.jobs.data.DataAnswers;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubProgress;
@@ -134,12 +133,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
             return this;
         }
         request.replyTo().tell(new RunUpdate.Waiting(""));
-        try {
-            run = getContext().spawn(request.run().get(), "run", DispatcherSelector.blocking());
-        } catch (RecipeException e) {
-            end(new RunUpdate.Failed(request.step(), e.getMessage()));
-            return this;
-        }
+        run = getContext().spawn(request.run().get(), "run", DispatcherSelector.blocking());
         getContext().watch(run);
         if (scale != null) {
             run.tell(scale);

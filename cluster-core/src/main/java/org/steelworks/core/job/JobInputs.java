@@ -1,0 +1,31 @@
+package org.steelworks.core.job;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Everything that a job may use, as it was resolved and checked at submit.
+ *
+ * @param reads absolute paths; a folder includes its contents
+ * @param writes absolute paths of folders that the job adds files to
+ * @param hubModels {@code owner/name}
+ * @param programs whole command lines
+ */
+public record JobInputs(List<String> reads, List<String> writes, List<String> hubModels, List<List<String>> programs) {
+    public JobInputs {
+        reads = List.copyOf(reads);
+        writes = List.copyOf(writes);
+        hubModels = List.copyOf(hubModels);
+        programs = List.copyOf(programs);
+    }
+
+    /** The same list with a folder that may be read and written, such as that of a stage's pipeline. */
+    public JobInputs with(Path folder) {
+        return new JobInputs(with(reads, folder), with(writes, folder), hubModels, programs);
+    }
+
+    private static List<String> with(List<String> paths, Path folder) {
+        return Stream.concat(paths.stream(), Stream.of(folder.toString())).toList();
+    }
+}
