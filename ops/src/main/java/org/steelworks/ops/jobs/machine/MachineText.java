@@ -31,7 +31,7 @@ public final class MachineText {
     }
 
     /** Bytes of a line of {@code /proc/meminfo}, such as {@code MemAvailable}; 0 where there is none. */
-    static long memory(String meminfo, String name) {
+    public static long memory(String meminfo, String name) {
         return meminfo.lines()
                 .filter(line -> line.startsWith(name + ":"))
                 .map(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10)

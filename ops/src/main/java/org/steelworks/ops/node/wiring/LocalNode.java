@@ -34,6 +34,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.jobs.child.TaskSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.process.KeptWorkers;
@@ -187,6 +188,10 @@ public final class LocalNode implements AutoCloseable {
         values.put("steel.node.port", 0);
         values.put("steel.node.roles", List.of("control", "data", "gpu"));
         values.put("steel.http.port", options.httpPort());
+        if (options.holdsJobs()) {
+            // the node of a single command has no other jobs to protect
+            values.put(TaskSettings.ISOLATED, false);
+        }
         values.putAll(options.settings());
         return JoinedNode.withBlockingThreads(
                 ConfigFactory.parseMap(values, "the command line").withFallback(ConfigFactory.load()));

@@ -1,0 +1,198 @@
+package org.steelworks.core.io;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * A process that this one started. Its standard error is drained unless the builder redirects it, and the last lines are kept for
+ * error messages. Closing it kills it with its descendants. Thread-safe.
+ */
+public final class ChildProcess implements AutoCloseable {
+    private static final int TAIL_LINES = 5;
+    private static final int LONGEST_LINE = 300;
+    private static final long TAIL_WAIT_MS = 500;
+
+    private final Process process;
+    private final Deque<String> tail = new ArrayDeque<>();
+    private final CountDownLatch drained = new CountDownLatch(1);
+    private long errorLines;
+    private volatile boolean timedOut;
+
+    private ChildProcess(Process process) {
+        this.process = process;
+    }
+
+    public static ChildProcess start(ProcessBuilder builder) throws IOException {
+        return start(builder, line -> {});
+    }
+
+    /** @param errors receives each line of standard error, shortened, on a thread of its own */
+    public static ChildProcess start(ProcessBuilder builder, Consumer<String> errors) throws IOException {
+        ChildProcess child = new ChildProcess(builder.start());
+        if (builder.redirectErrorStream() || builder.redirectError().type() != ProcessBuilder.Redirect.Type.PIPE) {
+            child.drained.countDown();
+        } else {
+            Daemons.start("steel-child-errors", () -> child.drain(errors));
+        }
+        return child;
+    }
+
+    /** Kills the process if it still runs after this time, which also ends blocked reads and writes. */
+    public ChildProcess withDeadline(Duration limit) {
+        var unused = process.onExit()
+                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(late -> {
+                    timedOut = true;
+                    kill();
+                    return process;
+                });
+        return this;
+    }
+
+    /** Whether the deadline killed it. */
+    public boolean timedOut() {
+        return timedOut;
+    }
+
+    public OutputStream stdin() {
+        return process.getOutputStream();
+    }
+
+    public InputStream stdout() {
+        return process.getInputStream();
+    }
+
+    public long pid() {
+        return process.pid();
+    }
+
+    public ProcessHandle handle() {
+        return process.toHandle();
+    }
+
+    public boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Completes with the exit code. */
+    public CompletableFuture<Integer> onExit() {
+        return process.onExit().thenApply(Process::exitValue);
+    }
+
+    /** Waits for the exit code. An interrupt kills the process. */
+    public int waitFor() throws InterruptedIOException {
+        try {
+            return process.waitFor();
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    /** Whether the process exits within this time. An interrupt kills it. */
+    public boolean waitFor(Duration limit) throws InterruptedIOException {
+        try {
+            return process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    private InterruptedIOException interrupted() {
+        kill();
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted while waiting for process " + pid());
+    }
+
+    /** Sends SIGTERM to the process alone. */
+    public void terminate() {
+        handle().destroy();
+    }
+
+    /** Sends SIGKILL to the process and its descendants. What it has written can still be read. */
+    public void kill() {
+        if (process.isAlive()) {
+            // descendants cannot be found once their parent is gone
+            List<ProcessHandle> descendants = process.descendants().toList();
+            handle().destroyForcibly();
+            descendants.forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
+    @Override
+    public void close() {
+        kill();
+    }
+
+    /** The number of lines on standard error so far. */
+    public synchronized long errorLines() {
+        return errorLines;
+    }
+
+    /** The last lines of standard error, as one line. Waits briefly for those of a process that has just exited. */
+    public String tail() {
+        boolean complete = false;
+        try {
+            complete = drained.await(TAIL_WAIT_MS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (this) {
+            return String.join(" | ", tail) + (complete || tail.isEmpty() ? "" : " …");
+        }
+    }
+
+    /** A line of output, cut to a length that fits in a message. */
+    public static String shortened(String line) {
+        return line.length() <= LONGEST_LINE ? line : line.substring(0, LONGEST_LINE) + "…";
+    }
+
+    private void drain(Consumer<String> errors) {
+        StringBuilder line = new StringBuilder();
+        char[] buffer = new char[1024];
+        try (Reader in = new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)) {
+            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                for (int i = 0; i < count; i++) {
+                    if (buffer[i] == '\n' || buffer[i] == '\r') {
+                        endLine(line, errors);
+                    } else if (line.length() <= LONGEST_LINE) {
+                        line.append(buffer[i]);
+                    }
+                }
+            }
+        } catch (IOException e) {
+            line.append(e);
+        } finally {
+            endLine(line, errors);
+            drained.countDown();
+        }
+    }
+
+    private void endLine(StringBuilder line, Consumer<String> errors) {
+        if (line.isEmpty()) {
+            return;
+        }
+        String text = shortened(line.toString());
+        line.setLength(0);
+        synchronized (this) {
+            errorLines++;
+            tail.add(text);
+            if (tail.size() > TAIL_LINES) {
+                tail.remove();
+            }
+        }
+        errors.accept(text);
+    }
+}

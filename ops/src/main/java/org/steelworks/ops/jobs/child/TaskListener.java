@@ -1,0 +1,18 @@
+package org.steelworks.ops.jobs.child;
+
+import org.steelworks.core.reason.Reason;
+
+/** Follows a task in the process that asked for it. */
+public interface TaskListener {
+    TaskListener NONE = new TaskListener() {};
+
+    /** The task has to wait, because so many of its kind are running. */
+    default void queued(int running) {}
+
+    default void progress(Reason progress) {}
+
+    /** Polled while the task waits or runs. */
+    default boolean cancelled() {
+        return false;
+    }
+}

@@ -1,0 +1,12 @@
+package org.steelworks.ops.jobs.child;
+
+import org.steelworks.core.reason.Reason;
+
+/** What a running task reports. */
+public interface TaskProgress {
+    /** Replaces {@link ChildTask#activity}, so that a failure names the file that was being read. */
+    void activity(String activity);
+
+    /** Reports how far the task is. Throws a {@code CancellationException} if the task has to stop. */
+    void report(Reason progress);
+}
