@@ -1,6 +1,6 @@
 """Computes with transformers what the tests of `./steel test --real` expect.
 
-    pip install torch==2.7.1 transformers==4.51.3
+    pip install torch==2.7.1 transformers==4.57.6
     python tools/make_real_model_cases.py
 
 Reads the examples in ops/src/test/resources/real and writes expected.json there. The training settings below repeat
