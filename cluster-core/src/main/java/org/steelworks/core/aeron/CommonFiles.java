@@ -18,16 +18,22 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.tensor.CommonBuffer;
 
 /**
- * Memory that the processes of a node have in common: a file for each content, which whoever comes first fills while the others wait.
- * Who uses one holds a shared lock on it; the last one removes it. Locks end with their process, so one that is killed keeps nothing.
- * Bytes of a file: its state, zeros up to {@link SharedFiles#HEADER}, then the buffer.
+ * Read-only memory that the processes of a node share, with one file for each content. The first process fills the file, and the last
+ * one removes it. A file holds its state, zeros up to {@link SharedFiles#HEADER}, and then the buffer.
+ *
+ * <p>Using and filling lock different bytes, so a process never waits for one that only uses the file. The kernel releases the locks of
+ * a killed process.
  */
 final class CommonFiles {
     private static final Logger LOG = LoggerFactory.getLogger(CommonFiles.class);
     private static final String PREFIX = "common-";
     private static final byte READY = 1;
-    /** Removed; whoever opened it before looks for the new one. */
-    private static final byte GONE = 2;
+    /** The file has no name any more. A process that opened it earlier must open the name again. */
+    private static final byte REMOVED = 3;
+    /** Position of the lock that all users share. Removal takes it exclusively, without waiting. */
+    private static final long USE_LOCK = 0;
+    /** Position of the exclusive lock under which a process checks the state and fills the file. */
+    private static final long FILL_LOCK = 1;
 
     private final Path folder;
 
@@ -48,10 +54,10 @@ final class CommonFiles {
     }
 
     private static void removeUnused(Path file, FileChannel channel) throws IOException {
-        FileLock last = channel.tryLock();
-        if (last != null) {
-            mark(channel, GONE);
+        if (channel.tryLock(USE_LOCK, 1, false) != null && state(channel) != REMOVED) {
+            // in this order, a kill between the two cannot leave a marked file under the name
             Files.deleteIfExists(file);
+            mark(channel, REMOVED);
         }
     }
 
@@ -80,24 +86,27 @@ final class CommonFiles {
                     file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             boolean used = false;
             try {
-                // waits while somebody fills it
-                FileLock lock = channel.lock(0, Long.MAX_VALUE, true);
-                if (state(channel) == READY) {
-                    used = true;
+                FileLock lock = channel.lock(USE_LOCK, 1, true);
+                if (state(channel) != REMOVED) {
+                    fillOnce(channel, bytes, filler);
                     MappedByteBuffer mapped =
                             channel.map(FileChannel.MapMode.READ_ONLY, SharedFiles.HEADER, Math.max(1, bytes));
+                    used = true;
                     return new Used(file, channel, lock, mapped.order(ByteOrder.LITTLE_ENDIAN));
-                }
-                lock.release();
-                try (FileLock alone = channel.lock()) {
-                    if (alone.isValid() && state(channel) == 0) {
-                        fill(channel, bytes, filler);
-                    }
                 }
             } finally {
                 if (!used) {
                     channel.close();
                 }
+            }
+        }
+    }
+
+    private static void fillOnce(FileChannel channel, long bytes, CommonBuffer.Filler filler) throws IOException {
+        FileLock filling = channel.lock(FILL_LOCK, 1, false);
+        try (filling) {
+            if (state(channel) != READY) {
+                fill(channel, bytes, filler);
             }
         }
     }

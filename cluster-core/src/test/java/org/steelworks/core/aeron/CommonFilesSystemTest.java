@@ -2,13 +2,13 @@ package org.steelworks.core.aeron;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,10 +31,11 @@ class CommonFilesSystemTest {
     }
 
     /** Starts one, which says that line first. */
-    private Process start(String how, String line) throws IOException {
+    private Process start(String how, String line) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
+                        "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
                         CommonProcess.class.getName(),
@@ -43,10 +44,38 @@ class CommonFilesSystemTest {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         processes.add(process);
-        BufferedReader output =
-                new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        assertThat(output.readLine()).isEqualTo(line);
+        assertThat(line(process)).isEqualTo(line);
         return process;
+    }
+
+    /** The next line of output. Unlike a plain read, the test's time limit can interrupt it. */
+    private static String line(Process process) throws InterruptedException, ExecutionException {
+        FutureTask<String> line = new FutureTask<>(process.inputReader(StandardCharsets.UTF_8)::readLine);
+        new Thread(line).start();
+        return line.get();
+    }
+
+    private static List<String> lines(List<Process> users) throws InterruptedException, ExecutionException {
+        List<String> lines = new ArrayList<>();
+        for (Process user : users) {
+            lines.add(line(user));
+        }
+        return lines;
+    }
+
+    private static void advance(List<Process> users) throws IOException {
+        for (Process user : users) {
+            user.getOutputStream().write(0);
+            user.getOutputStream().flush();
+        }
+    }
+
+    private List<Process> users(int count) throws Exception {
+        List<Process> users = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            users.add(start("rounds", "ready"));
+        }
+        return users;
     }
 
     private CommonBuffer map(int[] fillings) throws IOException {
@@ -86,5 +115,32 @@ class CommonFilesSystemTest {
         assertThat(ours.bytes().get(0)).isEqualTo((byte) 7);
         ours.close();
         assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void fiftyStartsOfFourProcessesNeverBlock() throws Exception {
+        List<Process> users = users(4);
+
+        for (int round = 0; round < 50; round++) {
+            advance(users);
+            assertThat(lines(users)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7", "has 7");
+            advance(users);
+            assertThat(lines(users)).containsOnly("released");
+            assertThat(folder).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void oneWaitingProcessReplacesAKilledFiller() throws Exception {
+        Process filler = start("hang", "filling");
+        List<Process> users = users(2);
+        advance(users);
+        // this process starts while the others reach the lock
+        users.addAll(users(1));
+        advance(users.subList(2, 3));
+
+        filler.destroyForcibly().waitFor();
+
+        assertThat(lines(users)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7");
     }
 }

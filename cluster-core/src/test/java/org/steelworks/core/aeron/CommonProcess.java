@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -13,6 +14,10 @@ final class CommonProcess {
     private CommonProcess() {}
 
     public static void main(String[] arguments) throws Exception {
+        if (arguments[1].equals("rounds")) {
+            rounds(new CommonFiles(Path.of(arguments[0])));
+            return;
+        }
         boolean hangs = arguments[1].equals("hang");
         CommonBuffer buffer = new CommonFiles(Path.of(arguments[0])).map(NAME, BYTES, bytes -> {
             fill(bytes);
@@ -26,6 +31,24 @@ final class CommonProcess {
         say("has " + buffer.bytes().get(BYTES - 1));
         while (System.in.read() >= 0) {
             Thread.onSpinWait();
+        }
+    }
+
+    /** Maps the buffer at one byte of input, and releases it at the next. */
+    private static void rounds(CommonFiles files) throws IOException {
+        say("ready");
+        while (System.in.read() >= 0) {
+            boolean[] filled = new boolean[1];
+            try (CommonBuffer buffer = files.map(NAME, BYTES, bytes -> {
+                filled[0] = true;
+                fill(bytes);
+            })) {
+                say((filled[0] ? "filled " : "has ") + buffer.bytes().get(BYTES - 1));
+                if (System.in.read() < 0) {
+                    return;
+                }
+            }
+            say("released");
         }
     }
 
