@@ -87,7 +87,7 @@ public final class ModelImport implements WeightSource, Closeable {
         if (!Files.isRegularFile(config)) {
             throw new FormatException(config + " is missing: give a Hugging Face model folder");
         }
-        return ModelConfigReader.read(Files.readString(config, StandardCharsets.UTF_8), config.toString());
+        return ModelConfigReader.read(config);
     }
 
     public ModelSpec spec() {

@@ -28,11 +28,7 @@ public final class BucketPlan {
      * @throws IllegalArgumentException where there would be more than {@link #MOST_BUCKETS}
      */
     public static BucketPlan of(ParameterTable table) {
-        long count = count(table);
-        if (count > MOST_BUCKETS) {
-            throw new IllegalArgumentException("the model has " + count + " buckets of up to " + MAX_ELEMENTS
-                    + " parameters, and a run can have " + MOST_BUCKETS + " at most: make the model smaller");
-        }
+        checkSize(table);
         List<Bucket> buckets = new ArrayList<>();
         for (FlatVector vector : table.vectors()) {
             for (long offset = 0; offset < vector.length(); offset += MAX_ELEMENTS) {
@@ -41,6 +37,15 @@ public final class BucketPlan {
             }
         }
         return new BucketPlan(buckets);
+    }
+
+    /** Throws {@link IllegalArgumentException} if the model has more than {@link #MOST_BUCKETS}. */
+    public static void checkSize(ParameterTable table) {
+        long count = count(table);
+        if (count > MOST_BUCKETS) {
+            throw new IllegalArgumentException("the model has " + count + " buckets of up to " + MAX_ELEMENTS
+                    + " parameters, and a run can have " + MOST_BUCKETS + " at most: make the model smaller");
+        }
     }
 
     private static long count(ParameterTable table) {

@@ -29,7 +29,9 @@ public final class ModelFamilies {
      */
     public static ModelSpec read(ObjectNode config) {
         ConfigKeys keys = new ConfigKeys(config);
-        return of(keys).read(keys);
+        ModelSpec model = of(keys).read(keys);
+        ModelLimits.check(model);
+        return model;
     }
 
     private static ModelFamily of(ConfigKeys keys) {

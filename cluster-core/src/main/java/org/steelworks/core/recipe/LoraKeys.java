@@ -18,6 +18,8 @@ final class LoraKeys {
     private static final String TARGETS = "lora.targets";
     private static final String ALL_LINEAR = "all-linear";
     private static final int MAX_RANK = 1024;
+    /** Explaining a wrong target searches the whole model, so only the first few are explained. */
+    private static final int MAX_EXPLAINED_TARGETS = 8;
 
     private LoraKeys() {}
 
@@ -68,23 +70,22 @@ final class LoraKeys {
         }
         LoraSpec all = LoraSpec.onAll(base, rank, values.decimal(ALPHA));
         List<String> targets = new ArrayList<>();
+        List<String> modules = IntStream.range(0, base.layers())
+                .boxed()
+                .flatMap(layer -> LoraSpec.adaptable(base).stream().map(name -> LoraSpec.module(layer, name)))
+                .toList();
         for (String target : values.list(TARGETS, String.class)) {
-            if (target.equals(ALL_LINEAR)) {
-                targets.addAll(all.targets());
-            } else {
-                check(values, base, target, all.targets());
-                targets.add(target);
-            }
+            targets.addAll(target.equals(ALL_LINEAR) ? all.targets() : List.of(target));
         }
+        targets.stream()
+                .distinct()
+                .filter(target -> modules.stream().noneMatch(module -> LoraSpec.selects(target, module)))
+                .limit(MAX_EXPLAINED_TARGETS)
+                .forEach(target -> refuse(values, base, target, all.targets()));
         return base.withLora(new LoraSpec(rank, all.alpha(), targets));
     }
 
-    private static void check(RecipeValues values, ModelSpec model, String target, List<String> known) {
-        boolean adaptable = IntStream.range(0, model.layers()).anyMatch(layer -> LoraSpec.adaptable(model).stream()
-                .anyMatch(name -> LoraSpec.selects(target, LoraSpec.module(layer, name))));
-        if (adaptable) {
-            return;
-        }
+    private static void refuse(RecipeValues values, ModelSpec model, String target, List<String> known) {
         String choose = "Choose from " + String.join(", ", known);
         if (LoraSpec.selects(target, "model.embed_tokens") || target.equals("lm_head")) {
             values.contradiction(

@@ -1,13 +1,25 @@
 package org.steelworks.core.recipe;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
 
 /** The text of a Hugging Face {@code config.json} as {@link ModelSpec} and back. {@link ModelFamilies} knows the keys. */
 public final class ModelConfigReader {
+    private static final int MAX_BYTES = 1 << 20;
+
     private ModelConfigReader() {}
+
+    /** Reads a configuration file; see {@link #text} and {@link #read(String, String)}. */
+    public static ModelSpec read(Path file) throws IOException {
+        return read(text(file), file.toString());
+    }
 
     /**
      * Reads a configuration.
@@ -30,5 +42,21 @@ public final class ModelConfigReader {
     /** The keys that {@link #read} needs, and nothing else: what a checkpoint keeps of its model. */
     public static ObjectNode write(ModelSpec spec) {
         return ModelFamilies.of(spec).write(spec);
+    }
+
+    /**
+     * The text of a configuration file.
+     *
+     * @throws IllegalArgumentException if the file is larger than the limit
+     */
+    public static String text(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new IllegalArgumentException(
+                        file + " is larger than " + MAX_BYTES + " bytes, the limit for a model configuration");
+            }
+            return new String(bytes, StandardCharsets.UTF_8);
+        }
     }
 }

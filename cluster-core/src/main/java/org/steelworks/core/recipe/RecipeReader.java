@@ -455,6 +455,7 @@ public final class RecipeReader {
         if (kind.tunes()) {
             ModelSource start = model(values, INIT, before);
             values.refuseIfWrong();
+            TrainingLimits.check(kind, values, start.spec());
             TuningKeys.checkModel(kind, values, start.spec());
             values.refuseIfWrong();
             return new RunSpec(
@@ -474,6 +475,7 @@ public final class RecipeReader {
         ModelSource model = model(values, "model.config", null);
         checkMixture(values);
         values.refuseIfWrong();
+        TrainingLimits.check(kind, values, model.spec());
         return new RunSpec(
                 kind,
                 model,

@@ -40,7 +40,8 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
 
     /** Whether a target selects the layer with this full name. */
     public static boolean selects(String target, String module) {
-        return module.equals(target) || module.endsWith("." + target);
+        int start = module.length() - target.length();
+        return module.endsWith(target) && (start == 0 || module.charAt(start - 1) == '.');
     }
 
     /** Whether the layer with this full name has an adapter. */

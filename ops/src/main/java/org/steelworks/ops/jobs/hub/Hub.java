@@ -1,7 +1,6 @@
 package org.steelworks.ops.jobs.hub;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,8 +168,7 @@ public final class Hub implements HubModels {
     /** Nobody should wait for gigabytes to learn that the model cannot be used. */
     private static void requireSupported(Path config) throws IOException {
         try {
-            ModelConfigReader.read(
-                    new String(Files.readAllBytes(config), StandardCharsets.UTF_8), RepositoryFiles.CONFIG);
+            ModelConfigReader.read(ModelConfigReader.text(config), RepositoryFiles.CONFIG);
         } catch (IllegalArgumentException e) {
             throw new HubException(Kind.UNSUPPORTED, e.getMessage(), "name another model");
         }

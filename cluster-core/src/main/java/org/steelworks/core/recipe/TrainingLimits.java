@@ -1,0 +1,58 @@
+package org.steelworks.core.recipe;
+
+import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RunKind;
+
+/** Limits on the numbers of a training recipe that size a node's tables and buffers. {@code docs/reference/limits.md} lists them. */
+final class TrainingLimits {
+    private static final int MAX_GLOBAL_BATCH = 1 << 20;
+    private static final int MAX_LEAVES = 1 << 16;
+    private static final int MAX_LEAF_TOKENS = 1 << 26;
+
+    private static final String BATCH = "train.global_batch";
+
+    private TrainingLimits() {}
+
+    /** Refuses a recipe that exceeds a limit. Its batch must be a multiple of its leaf. */
+    static void check(RunKind kind, RecipeValues values, ModelSpec model) {
+        checkStep(kind, values);
+        try {
+            BucketPlan.checkSize(ParameterTable.of(model));
+        } catch (IllegalArgumentException e) {
+            values.contradiction(
+                    kind.tunes() ? "model.init" : "model.config",
+                    e.getMessage(),
+                    "With LoRA, only the adapter's parameters count");
+        }
+        values.refuseIfWrong();
+    }
+
+    private static void checkStep(RunKind kind, RecipeValues values) {
+        long batch = values.whole(BATCH);
+        long leaf = values.whole("train.micro_batch") * values.whole("train.accumulate");
+        long length = kind == RunKind.GRPO
+                ? values.whole("grpo.prompt_tokens") + values.whole("grpo.new_tokens")
+                : values.whole("data.sequence_length");
+        if (batch > MAX_GLOBAL_BATCH) {
+            values.contradiction(
+                    BATCH,
+                    "the value " + batch + " is above the limit of " + MAX_GLOBAL_BATCH,
+                    "Give the number of sequences in a step, not the number of tokens");
+        } else if (batch / leaf > MAX_LEAVES) {
+            values.contradiction(
+                    BATCH,
+                    "a step has " + batch / leaf
+                            + " leaves (train.global_batch / (micro_batch x accumulate)), and the limit is "
+                            + MAX_LEAVES,
+                    "Raise train.accumulate, or lower train.global_batch");
+        } else if (leaf * length > MAX_LEAF_TOKENS) {
+            values.contradiction(
+                    "train.micro_batch",
+                    "a leaf of " + leaf + " sequences of " + length + " tokens is above the limit of " + MAX_LEAF_TOKENS
+                            + " tokens",
+                    "Lower train.micro_batch or train.accumulate, or shorten the sequences");
+        }
+    }
+}
