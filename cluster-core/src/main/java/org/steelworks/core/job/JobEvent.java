@@ -44,6 +44,13 @@ public sealed interface JobEvent {
     record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {}
 
     /**
+     * The job's start began, paused or ended; see {@link StartRule}.
+     *
+     * @param unfinished the starts in a row that count as interrupted if the scheduler ends now
+     */
+    record StartsCounted(long fence, long atMs, String job, int unfinished) implements JobEvent {}
+
+    /**
      * The run reported its first stable step.
      *
      * @param steps there are in all, which a cleaning knows when it has planned; 0: as submitted

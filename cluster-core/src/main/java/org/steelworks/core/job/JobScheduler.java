@@ -11,6 +11,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
@@ -24,7 +25,7 @@ import org.steelworks.core.recipe.RecipeReader;
  *
  * <p>Every change is in the journal before it is answered or acted upon. A scheduler that takes over writes the next
  * fencing number first; the journal's key (scheduler, sequence number) lets one of two writers fail. Runs that were active
- * when the last scheduler ended are launched again with {@code resume}.
+ * when the last scheduler ended are launched again with {@code resume}, unless {@link StartRule} gives them up.
  *
  * <p>While the journal takes no writes, runs go on, jobs are shown as they were last, and changes are refused with
  * {@link JobAnswer.Cause#UNAVAILABLE}; what happens to runs meanwhile is written once it does. It looks for job folders, so it
@@ -47,6 +48,9 @@ public final class JobScheduler {
 
     /** What the scheduler tells itself. */
     non-sealed interface Internal extends Command {}
+
+    /** See {@link #announceShutdown}. */
+    record ShuttingDown() implements Internal {}
 
     /** Asks for something that the journal must keep. */
     sealed interface Change extends Command {
@@ -218,5 +222,13 @@ public final class JobScheduler {
                 .init(SingletonActor.of(scheduler, NAME)
                         .withProps(props)
                         .withSettings(ClusterSingletonSettings.create(system).withRole("control")));
+    }
+
+    /**
+     * Tells the scheduler, if it is on this node, that the node is about to hand its jobs to another control node. The starts that this
+     * interrupts do not count against their jobs. Pekko's own shutdown cannot tell that, because it also follows a fatal error.
+     */
+    public static void announceShutdown(ActorSystem<?> system) {
+        system.eventStream().tell(new EventStream.Publish<>(new ShuttingDown()));
     }
 }

@@ -11,6 +11,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.Terminated;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -54,6 +55,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final boolean holds;
     private final Runs runs;
     private final RunRecords records;
+    private final StartTracker starts;
     private final JournalLink journal;
     private final JobRequests requests;
     private final ActorRef<NoticeBoard.Message> notices;
@@ -83,6 +85,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.holds = holds.getAsBoolean();
         this.runs = new Runs(context, recipes, launcher, settings.database().shared());
         this.records = new RunRecords(runs, clock);
+        this.starts = new StartTracker(runs, clock);
         this.journal = new JournalLink(
                 context,
                 timers,
@@ -98,6 +101,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 () -> queueChanged = true,
                 context.getSelf());
         this.notices = context.spawnAnonymous(NoticeBoard.create());
+        context.getSystem()
+                .eventStream()
+                .tell(new EventStream.Subscribe<>(
+                        JobScheduler.ShuttingDown.class, context.getSelf().narrow()));
         journal.open(0, this.holds);
         timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
     }
@@ -119,6 +126,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobScheduler.MixData.class, this::onRead)
                 .onMessage(JobScheduler.WorkersCounted.class, this::onWorkersCounted)
                 .onMessage(JobScheduler.Suspend.class, this::onSuspend)
+                .onMessage(JobScheduler.ShuttingDown.class, announced -> {
+                    starts.shuttingDown();
+                    return settle();
+                })
                 .onMessage(SuspendEnds.class, ends -> answerSuspended(true))
                 .onMessage(Runs.Updated.class, this::onUpdated)
                 .onMessage(RunGone.class, this::onRunGone)
@@ -155,6 +166,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         } else if (from.answer() instanceof JobJournal.TakenOver other) {
             journal.onTakenOver(other.node());
             runs.jobs().forEach(runs::forget);
+            starts.takenOver();
         } else {
             JournalLink.Write kept = journal.served();
             kept.events().forEach(table::apply);
@@ -230,6 +242,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private Behavior<Command> settle() {
         while (journal.ready()
                 && !requests.withdraw()
+                && !recordStarts()
                 && !recordRegrouping()
                 && !recordEnds()
                 && !recordFirstSteps()
@@ -241,6 +254,22 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         answerSuspended(false);
         return this;
+    }
+
+    private boolean recordStarts() {
+        List<JobEvent> events = starts.due(table);
+        if (events.isEmpty()) {
+            return false;
+        }
+        write(events, () -> {
+            for (JobEvent event : events) {
+                if (event instanceof JobEvent.Failed failed) {
+                    getContext().getLog().warn("Job {} failed: {}", failed.job(), failed.reason());
+                    ended(new JobId(failed.job()));
+                }
+            }
+        });
+        return true;
     }
 
     private boolean recordRegrouping() {
@@ -429,6 +458,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         suspenders.add(suspend.replyTo());
         if (!suspending) {
             suspending = true;
+            starts.shuttingDown();
             for (JobId job : runs.living()) {
                 runs.tell(job, new RunCommand.Suspend());
             }
@@ -438,7 +468,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private Behavior<Command> answerSuspended(boolean late) {
-        boolean ended = runs.living().isEmpty() && (runs.jobs().isEmpty() || !journal.accepting());
+        boolean ended = runs.living().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
         if (!suspenders.isEmpty() && (ended || late)) {
             List<JobId> left = runs.living();
             suspenders.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(left)));

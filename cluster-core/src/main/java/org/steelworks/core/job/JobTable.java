@@ -25,6 +25,7 @@ final class JobTable {
     private final Map<JobId, Job> jobs = new LinkedHashMap<>();
     private final Map<String, Submission> submissions = new HashMap<>();
     private final Map<JobId, JobEvent.Regrouped> groups = new HashMap<>();
+    private final Map<JobId, Integer> unfinishedStarts = new HashMap<>();
     private long submitted;
     private long fence;
     private long fencedEvents;
@@ -51,6 +52,11 @@ final class JobTable {
     /** The newest generation of a job, or null if the journal has none. */
     JobEvent.Regrouped group(JobId id) {
         return groups.get(id);
+    }
+
+    /** See {@link JobEvent.StartsCounted}. */
+    int unfinishedStarts(JobId id) {
+        return unfinishedStarts.getOrDefault(id, 0);
     }
 
     /** What the client key was used for, or null. */
@@ -111,9 +117,12 @@ final class JobTable {
             JobId gone = new JobId(deleted.job());
             jobs.remove(gone);
             groups.remove(gone);
+            unfinishedStarts.remove(gone);
             submissions.values().removeIf(submission -> submission.job().equals(gone));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
+        } else if (event instanceof JobEvent.StartsCounted counted) {
+            unfinishedStarts.put(new JobId(counted.job()), counted.unfinished());
         } else if (event instanceof JobEvent.Running running) {
             replace(running.job(), job -> job.running(running));
         } else if (event instanceof JobEvent.Regrouped group) {
@@ -127,6 +136,7 @@ final class JobTable {
         } else if (event instanceof JobEvent.Revised revised) {
             replace(revised.job(), job -> job.revised(revised));
         } else if (event instanceof JobEvent.Resumed resumed) {
+            unfinishedStarts.remove(new JobId(resumed.job()));
             replace(resumed.job(), job -> job.resumed(resumed.newChapter(), resumed.atMs()));
         } else if (event instanceof JobEvent.PriorityChanged changed) {
             replace(changed.job(), job -> job.prioritised(changed.priority()));

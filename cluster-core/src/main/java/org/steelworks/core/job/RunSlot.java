@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** The run of an active job as the scheduler sees it now: its actor, its latest progress, how it ended, its restarts. */
 final class RunSlot {
@@ -161,5 +162,16 @@ final class RunSlot {
     /** Restarts since the run last got further than where it had ended before. */
     int restartsWithoutProgress() {
         return step() > stepAtRestart ? 0 : restarts;
+    }
+
+    StartRule.Phase startPhase() {
+        if (progress != null || cleaned != null) {
+            return StartRule.Phase.COMPLETE;
+        }
+        boolean withoutWorkers = group != null && group.members().isEmpty();
+        boolean withoutDataNodes = waiting.is(ReasonCode.FEED_AWAITS_NODES)
+                || waiting.is(ReasonCode.FEED_AWAITS_SHARDS)
+                || waiting.is(ReasonCode.NO_DATA_NODE);
+        return withoutWorkers || withoutDataNodes ? StartRule.Phase.WAITING : StartRule.Phase.WORKING;
     }
 }

@@ -31,6 +31,8 @@ public enum ReasonCode {
     INTERRUPTED("its node ended before the job did"),
     RESTART_PENDING("the run ended unexpectedly, and restarts as soon as the journal has recorded that"),
     RESTARTS_EXHAUSTED("the run ended {0} times at step {1} without a result: {2}"),
+    STARTS_INTERRUPTED("the job's start was interrupted {0} times in a row by a crash of the control node or its"
+            + " scheduler, and the job may be the cause: check the node's log and memory, then run steel resume {1}"),
     NO_SLOTS("the run waits for workers: no worker process is running, and the status shows why"),
     WAITS_FOR_WORKERS("the run waits for workers: {0} of the cluster's {1} slots are ready, it needs {2}"),
 

@@ -52,6 +52,7 @@ class JobSerializationTest {
                         null,
                         new JobInputs(List.of("/a"), List.of("/b"), List.of("c/d"), List.of(List.of("e", "f")))),
                 new JobEvent.Launched(1, 2, "j", 1, 2),
+                new JobEvent.StartsCounted(1, 2, "j", 3),
                 new JobEvent.Running(1, 2, "j", 3, 4, 5),
                 new JobEvent.Regrouped(1, 2, "j", 3, 4, 5),
                 new JobEvent.StopAsked(1, 2, "j"),

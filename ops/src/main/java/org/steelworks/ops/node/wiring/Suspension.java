@@ -30,6 +30,7 @@ record Suspension(LocalNode node, Consumer<String> console) {
      */
     void run() {
         if (!isLastControlNode()) {
+            JobScheduler.announceShutdown(node.system());
             return;
         }
         List<JobView> training = training();

@@ -1,0 +1,61 @@
+package org.steelworks.core.job;
+
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/** Applies {@link StartRule} to the active jobs of one scheduler. */
+final class StartTracker {
+    private final Runs runs;
+    private final Clock clock;
+    /** Each active job's count without this scheduler's own start. Reopening the journal after an outage does not change it. */
+    private final Map<JobId, Integer> interrupted = new HashMap<>();
+
+    private boolean shuttingDown;
+
+    StartTracker(Runs runs, Clock clock) {
+        this.runs = runs;
+        this.clock = clock;
+    }
+
+    /** The node has begun an orderly shutdown. */
+    void shuttingDown() {
+        shuttingDown = true;
+    }
+
+    /** Another scheduler has taken the jobs over, so the counts must be read again. */
+    void takenOver() {
+        interrupted.clear();
+    }
+
+    /** The counts and failures that the journal lacks. No run may be launched until they are written. */
+    List<JobEvent> due(JobTable table) {
+        interrupted
+                .keySet()
+                .removeIf(
+                        id -> table.find(id) == null || !table.find(id).state().active());
+        List<JobEvent> events = new ArrayList<>();
+        for (Job job : table.active()) {
+            JobId id = job.id();
+            RunSlot slot = runs.find(id);
+            StartRule.Phase phase = slot == null ? StartRule.Phase.WORKING : slot.startPhase();
+            if (phase == StartRule.Phase.COMPLETE) {
+                interrupted.put(id, 0);
+            }
+            int before = interrupted.computeIfAbsent(id, table::unfinishedStarts);
+            int unfinished = StartRule.unfinished(before, phase, shuttingDown);
+            if (StartRule.givesUp(before)) {
+                Reason reason = ReasonCode.STARTS_INTERRUPTED.of(before, id);
+                events.add(JobEvent.Failed.of(table.fence(), clock.millis(), id.value(), job.step(), reason));
+            } else if (unfinished != table.unfinishedStarts(id)) {
+                events.add(new JobEvent.StartsCounted(table.fence(), clock.millis(), id.value(), unfinished));
+            }
+        }
+        return events;
+    }
+}
