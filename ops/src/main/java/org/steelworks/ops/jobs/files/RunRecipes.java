@@ -30,7 +30,7 @@ public final class RunRecipes {
                     return model.spec();
                 }
             }
-            return ModelConfigReader.read(Files.readString(file), file.toString());
+            return ModelConfigReader.read(file);
         } catch (FormatException e) {
             // a model that cannot be used is a problem of the recipe's key
             throw new IllegalArgumentException(e.getMessage(), e);
