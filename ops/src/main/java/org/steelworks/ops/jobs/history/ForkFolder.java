@@ -26,6 +26,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.ops.jobs.data.RunData;
+import org.steelworks.ops.jobs.files.FileCopies;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLicence;

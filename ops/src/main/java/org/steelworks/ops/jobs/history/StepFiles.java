@@ -14,6 +14,7 @@ import org.steelworks.checkpoint.ledger.StepPrefix;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.jobs.files.FileCopies;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;

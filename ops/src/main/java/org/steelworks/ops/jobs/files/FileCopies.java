@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.history;
+package org.steelworks.ops.jobs.files;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,17 +8,17 @@ import java.util.function.Predicate;
 import org.steelworks.core.io.Disk;
 
 /** Gives a run its own copies of another run's files. A copy is durable, and outlives the deletion of the original. */
-final class FileCopies {
+public final class FileCopies {
 
     private FileCopies() {}
 
     /** Copies files that are never written again. A hard link does that at no cost, where the file system allows one. */
-    static void link(Path from, Path to) throws IOException {
+    public static void link(Path from, Path to) throws IOException {
         tree(from, to, file -> true, true);
     }
 
     /** Copies the files of a model folder, without weights in other formats. Its owner may overwrite them, unless it is a hub's. */
-    static void model(Path from, Path to, boolean immutable) throws IOException {
+    public static void model(Path from, Path to, boolean immutable) throws IOException {
         tree(
                 from,
                 to,
