@@ -26,6 +26,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -35,7 +36,7 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class AdaptedModel implements WeightSource, Closeable {
     /** The folder in a run's own that holds a copy of the model which the run began with. */
-    public static final String START = "start";
+    public static final String START = KeptInputs.START;
 
     /** From a checkpoint to its run: the checkpoint, the folder of checkpoints, the run. */
     private static final int RUN_LEVELS = 3;
@@ -138,7 +139,11 @@ public final class AdaptedModel implements WeightSource, Closeable {
                 .forEach(run -> places.add(run.resolve(START)));
         places.add(recorded);
         HubName.ofSnapshot(recorded).flatMap(HubCache.ofProcess()::snapshot).ifPresent(places::add);
-        return places.stream().filter(AdaptedModel::isModel).findFirst().orElse(recorded);
+        return places.stream()
+                .filter(AdaptedModel::isModel)
+                .filter(KeptInputs::hasWeights)
+                .findFirst()
+                .orElse(recorded);
     }
 
     /**
@@ -163,6 +168,26 @@ public final class AdaptedModel implements WeightSource, Closeable {
     /** The weights without the adapter. Whoever reads them gives their digest to {@link #checkBase(Digest128)}. */
     public ModelImport base() {
         return base;
+    }
+
+    /** The folder that an exported adapter names: the original of a run's copy if it still has these weights, and else the copy. */
+    Path exportedBase() throws IOException {
+        Path folder = base.folder().toRealPath();
+        Path source =
+                StartOrigin.of(folder).map(origin -> Path.of(origin.source())).orElse(null);
+        if (source == null || PeftConfig.isIn(source)) {
+            return folder;
+        }
+        if (HubName.ofSnapshot(source).isPresent()) {
+            return source;
+        }
+        try {
+            return isModel(source) && identify(source, base.spec()).digest().equals(baseDigest)
+                    ? source.toRealPath()
+                    : folder;
+        } catch (IOException | FormatException anotherModel) {
+            return folder;
+        }
     }
 
     public LoraAdapter adapter() {

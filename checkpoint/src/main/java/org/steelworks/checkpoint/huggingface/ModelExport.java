@@ -121,7 +121,7 @@ public final class ModelExport {
         model.checkBase();
         ModelSpec spec = model.base().spec();
         ParameterTable table = ParameterTable.of(spec.withLora(lora));
-        Path base = model.base().folder().toRealPath();
+        Path base = model.exportedBase();
         Map<String, byte[]> small = new LinkedHashMap<>();
         small.put(PeftConfig.FILE, json(PeftConfig.write(lora, base)));
         small.put(PeftConfig.BASE_FILE, json(PeftConfig.writeBase(model.baseDigest())));

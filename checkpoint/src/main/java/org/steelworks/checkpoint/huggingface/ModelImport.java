@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -107,15 +108,25 @@ public final class ModelImport implements WeightSource, Closeable {
         return WeightSource.digest(table, this);
     }
 
-    /** Equal for two imports only if they read the same, unchanged files as the same model. Reads no weight. */
+    /** Equal for two imports only if they read the same unchanged files, or a run's copy of them, as the same model. */
     public String identity() throws IOException {
-        StringBuilder identity = new StringBuilder(spec.toString());
+        String stamp = stamp();
+        return spec
+                + StartOrigin.of(folder)
+                        .filter(origin -> origin.copyStamp().equals(stamp))
+                        .map(StartOrigin::sourceStamp)
+                        .orElse(stamp);
+    }
+
+    /** Changes when a weight file is written or replaced. Hard links have the same stamp. Reads no weight. */
+    public String stamp() throws IOException {
+        StringBuilder stamp = new StringBuilder();
         for (SafetensorsReader file : files) {
             BasicFileAttributes facts = Files.readAttributes(Path.of(file.name()), BasicFileAttributes.class);
-            identity.append(
-                    List.of(file.name(), String.valueOf(facts.fileKey()), facts.size(), facts.lastModifiedTime()));
+            stamp.append(
+                    List.of(Objects.toString(facts.fileKey(), file.name()), facts.size(), facts.lastModifiedTime()));
         }
-        return identity.toString();
+        return stamp.toString();
     }
 
     /** The file's element type of a parameter. */

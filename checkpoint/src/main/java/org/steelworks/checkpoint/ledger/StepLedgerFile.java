@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.ledger;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.List;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.generation.Chapter;
@@ -113,6 +114,11 @@ public final class StepLedgerFile implements Closeable {
     /** The newest chapter; the ledger does not know the fingerprint of the first. */
     public Chapter chapter() {
         return places.chapter();
+    }
+
+    /** The first chapter, those of which steps still count, and the newest, in order. */
+    public List<Chapter> chapters() {
+        return places.chapters();
     }
 
     /** The record of a step from 1 to {@link #lastStep}; reading steps in order is fast. */

@@ -52,6 +52,8 @@ public final class RecipeReader {
     private final Function<Path, ModelSpec> modelConfigs;
     private final Function<ModelSource, String> templates;
     private final HubModels hub;
+    /** The folder of the run whose {@link KeptInputs} are used; null for the recipe's folder. */
+    private final Path run;
 
     /**
      * Creates a reader.
@@ -69,24 +71,31 @@ public final class RecipeReader {
      * @param templates gives the default of {@code data.template} for a starting model
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
-        this(modelConfigs, templates, HubModels.NONE);
+        this(modelConfigs, templates, HubModels.NONE, null);
     }
 
     private RecipeReader(
-            Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates, HubModels hub) {
+            Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates, HubModels hub, Path run) {
         this.modelConfigs = modelConfigs;
         this.templates = templates;
         this.hub = hub;
+        this.run = run;
     }
 
     /** The reader for a run that exists: a hub name without a commit takes that of the run's resolved recipe. */
     public RecipeReader resuming(String resolvedYaml, Path dir) {
-        return withHub(hub.keeping(hubNames(resolvedYaml, "recipe of the run", dir)));
+        return withHub(hub.keeping(hubNames(resolvedYaml, "recipe of the run", dir)))
+                .forRun(dir);
     }
 
     /** The same reader with another source of hub models. */
     public RecipeReader withHub(HubModels models) {
-        return new RecipeReader(modelConfigs, templates, models);
+        return new RecipeReader(modelConfigs, templates, models, run);
+    }
+
+    /** The reader for a recipe that is outside the folder of its run. */
+    public RecipeReader forRun(Path dir) {
+        return new RecipeReader(modelConfigs, templates, hub, dir);
     }
 
     /**
@@ -114,6 +123,9 @@ public final class RecipeReader {
     private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec before) {
         RecipeValues values = values(root, name, folder, overrides, before != null);
         RunKind kind = values.kind();
+        if (kind.trains()) {
+            KeptInputs.apply(values, run == null ? folder : run);
+        }
         values.pin(kind, hub, folder);
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
@@ -135,7 +147,7 @@ public final class RecipeReader {
             YamlValue stage = (YamlValue) given;
             int number = stages.size() + 1;
             try {
-                Recipe read = stage(stage, name, folder, overrides.ofStage(number), before);
+                Recipe read = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), before);
                 stages.add(read);
                 before = read.spec().kind().trains() ? read.spec().model().spec() : before;
             } catch (RecipeException e) {
@@ -152,9 +164,11 @@ public final class RecipeReader {
                 .toList());
     }
 
-    private Recipe stage(YamlValue stage, String name, Path folder, Overrides overrides, ModelSpec before) {
-        Source source = source(stage, name, folder);
-        return read(source.root(), source.name(), source.folder(), overrides, before);
+    private Recipe stage(Source source, int number, Path folder, Overrides overrides, ModelSpec before) {
+        RunKind kind = values(source.root(), source.name(), source.folder(), overrides, before != null)
+                .kind();
+        return forRun((run == null ? folder : run).resolve(number + "-" + kind.key()))
+                .read(source.root(), source.name(), source.folder(), overrides, before);
     }
 
     /** The parsed text of a recipe, what messages call it, and the folder of its relative paths. */
@@ -521,8 +535,8 @@ public final class RecipeReader {
             return new ModelSource(null, LoraKeys.apply(values, before, true), null, values.text("model.tokenizer"));
         }
         Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
-        ModelSpec spec = null;
-        if (!Files.exists(config) || (key.equals("model.config") && !Files.isRegularFile(config))) {
+        ModelSpec spec = values.keptModel();
+        if (key.equals(INIT) ? !Files.exists(config) : spec == null && !Files.isRegularFile(config)) {
             values.missing(
                     key,
                     "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
@@ -531,7 +545,7 @@ public final class RecipeReader {
             try {
                 // the weights of a hub model may not be there yet
                 boolean onHub = key.equals(INIT) && values.isOnHub(key);
-                spec = modelConfigs.apply(onHub ? config.resolve("config.json") : config);
+                spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
                 spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isOpen(INIT));
                 if (key.equals(INIT)) {
                     checkLength(values, spec);

@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.ValueType.WrongValue;
 import org.steelworks.core.recipe.YamlValue.Place;
 import org.steelworks.core.spec.Keyed;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -36,7 +37,11 @@ final class RecipeValues {
     private final Set<String> open = new HashSet<>();
     private final Map<String, HubUse> pinned = new HashMap<>();
     private final Map<String, HubException> notOnHub = new HashMap<>();
+    /** What the recipe names, for each key whose value is a run's own copy. */
+    private final Map<String, Object> originals = new HashMap<>();
+
     private final String file;
+    private ModelSpec keptModel;
 
     /** {@code file} names the recipe in messages. */
     RecipeValues(String file) {
@@ -244,6 +249,21 @@ final class RecipeValues {
         refuseIfWrong();
     }
 
+    /** The run reads {@code copy}, and the resolved recipe names {@code original}. */
+    void useCopy(String key, Object original, String copy) {
+        originals.put(key, original);
+        values.put(key, copy);
+    }
+
+    void keepModel(ModelSpec model) {
+        keptModel = model;
+    }
+
+    /** The model of a run that has begun; null if it must be read from the file that the recipe names. */
+    ModelSpec keptModel() {
+        return keptModel;
+    }
+
     /** Whether the value of a key is the folder of a hub model. */
     boolean isOnHub(String key) {
         return pinned.containsKey(key);
@@ -328,7 +348,8 @@ final class RecipeValues {
                     && !open.contains(key.path())
                     && !key.path().equals(RecipeKeys.STAGES)) {
                 HubUse hub = pinned.get(key.path());
-                String text = key.type().write(hub == null ? values.get(key.path()) : hub.name());
+                Object value = originals.getOrDefault(key.path(), values.get(key.path()));
+                String text = key.type().write(hub == null ? value : hub.name());
                 settings.add(new Setting(key.path(), text, origin(key), hub, notOnHub.get(key.path())));
             }
         }

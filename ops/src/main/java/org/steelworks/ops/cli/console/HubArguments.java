@@ -14,6 +14,7 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubProgress;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.hub.RecordedModels;
 import picocli.CommandLine;
 import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.ITypeConverter;
@@ -88,7 +89,11 @@ public final class HubArguments {
                 ? StepArguments.local(command, given)
                 : fetch(command, name.get(), hub -> hub.fetchModelOrAdapter(name.get()));
         ArgSpec otherBase = command.findOption(BASE);
-        if (PeftConfig.isIn(folder) && (otherBase == null || otherBase.getValue() == null)) {
+        if (otherBase != null && otherBase.getValue() != null) {
+            return folder;
+        }
+        RecordedModels.missingBase(folder).ifPresent(base -> fetch(command, base, part));
+        if (PeftConfig.isIn(folder)) {
             try {
                 PeftConfig.read(folder).baseOnHub().ifPresent(base -> fetch(command, base, part));
             } catch (CommandFailure e) {

@@ -31,7 +31,10 @@ public final class HubRecipes {
     public static Recipe read(CommandSpec command, Path file, Overrides overrides, Path dir) {
         try (DownloadProgress progress = new DownloadProgress(command)) {
             Hub hub = new Hub(HubSettings.ofProcess(), progress);
-            return RunRecipes.reader().withHub(hub.keeping(recorded(dir))).read(file, overrides);
+            return RunRecipes.reader()
+                    .withHub(hub.keeping(recorded(dir)))
+                    .forRun(dir)
+                    .read(file, overrides);
         }
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +98,10 @@ final class RecordFiles implements Closeable {
     /** The chapter that the run is in; the files do not know the fingerprint of the first. */
     Chapter chapter() {
         return ledger.chapter();
+    }
+
+    List<Long> chapterStarts() {
+        return ledger.chapters().stream().map(Chapter::step).toList();
     }
 
     /**

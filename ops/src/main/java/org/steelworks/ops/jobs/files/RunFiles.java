@@ -93,6 +93,9 @@ public final class RunFiles implements RunPorts {
     /** What was told before the files were open. */
     private final List<RunNotice> early = new ArrayList<>();
 
+    /** The steps that chapters began after. A replay of a chapter needs that checkpoint. Any thread. */
+    private volatile List<Long> chapterStarts = List.of();
+
     private Throwable broken;
     private Reason waitingTold = Reason.NONE;
     private int workers = 1;
@@ -133,7 +136,9 @@ public final class RunFiles implements RunPorts {
         this.gate = new CopyGate(copies);
         this.schedule = schedule;
         this.publisher = new CheckpointPublisher(
-                new DirectoryStore(folder.checkpoints()), folder.retention().newest(), folder.retention()::isPermanent);
+                new DirectoryStore(folder.checkpoints()),
+                folder.retention().newest(),
+                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step));
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
@@ -159,10 +164,12 @@ public final class RunFiles implements RunPorts {
             if (newest != null) {
                 requireSameData(newest);
             }
+            chapterStarts = files.chapterStarts();
             publisher.chapter(files.chapter());
             folder.data().begin();
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.keep(folder);
+            StartCopy.keepConfig(folder.model(), folder.dir());
             var unused = thread.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
@@ -439,6 +446,7 @@ public final class RunFiles implements RunPorts {
 
     private Chapter begin(Chapter next) throws IOException {
         files.begin(next);
+        chapterStarts = files.chapterStarts();
         publisher.chapter(next);
         return next;
     }

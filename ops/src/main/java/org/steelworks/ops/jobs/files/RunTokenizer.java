@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeException;
 
 /**
@@ -15,7 +16,7 @@ import org.steelworks.core.recipe.RecipeException;
  */
 public final class RunTokenizer {
     /** Its folder in that of the run. */
-    public static final String FOLDER = "tokenizer";
+    public static final String FOLDER = KeptInputs.TOKENIZER;
 
     private static final List<String> FILES = List.of(
             "tokenizer.json",
@@ -31,10 +32,36 @@ public final class RunTokenizer {
     /** Copies the tokenizer that the recipe names, unless the run has none or its copy. */
     static void keep(RunFolder run) throws IOException {
         Path dir = run.dir();
-        if (run.tokenizerDigest() == null || Files.exists(dir.resolve(FOLDER))) {
+        if (run.tokenizerDigest() == null) {
             return;
         }
-        copy(Path.of(RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir)), dir);
+        String named = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
+        // fine-tuning makes its copy together with its rows
+        if (named != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
+            keep(Path.of(named), dir);
+        }
+    }
+
+    /** Copies a tokenizer into a run that has none. A different one that was left before the first step is replaced. */
+    public static void keep(Path source, Path dir) throws IOException {
+        Path copy = dir.resolve(FOLDER);
+        if (Files.exists(copy) && !KeptInputs.hasBegun(dir) && !source.startsWith(copy) && differs(source, copy)) {
+            StartCopy.setAside(copy);
+        }
+        if (!Files.exists(copy)) {
+            copy(source, dir);
+        }
+    }
+
+    private static boolean differs(Path source, Path copy) throws IOException {
+        for (String name : FILES) {
+            boolean present = Files.isRegularFile(source.resolve(name));
+            if (present != Files.isRegularFile(copy.resolve(name))
+                    || (present && Files.mismatch(source.resolve(name), copy.resolve(name)) >= 0)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Copies a tokenizer's files into the folder of a run. */

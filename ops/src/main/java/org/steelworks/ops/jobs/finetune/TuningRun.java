@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -34,7 +34,7 @@ import org.steelworks.ops.jobs.files.StartingModel;
 
 /**
  * Makes a fine-tuning run one that trains on shards: its examples become rows in the run's folder, once, before the first step.
- * A pretraining run only gets a copy of its start, where that is not a Hugging Face model. Blocks on the disk.
+ * A pretraining run only gets a copy of its start. Blocks on the disk.
  */
 public final class TuningRun {
     /** Folder of the rows in that of the run. */
@@ -72,12 +72,15 @@ public final class TuningRun {
      * @throws IOException that says which example, file or model cannot be used and what to do
      */
     public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
-        if (!spec.kind().tunes()) {
-            return spec.kind().trains() ? TuningStart.ofPretraining(spec, dir) : spec;
+        if (!spec.kind().trains()) {
+            return spec;
         }
-        if (!isMade(dir)) {
+        if (!spec.kind().tunes()) {
+            TuningStart.ofPretraining(spec.model(), dir);
+        } else if (!isMade(dir)) {
             LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER)));
         }
+        TuningStart.complete(read(spec, dir), dir);
         return read(spec, dir);
     }
 
@@ -113,7 +116,7 @@ public final class TuningRun {
         write(
                 dir,
                 new Made(
-                        dir.resolve(AdaptedModel.START).toString(),
+                        KeptInputs.start(dir).map(Path::toString).orElse(made.start()),
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         made.rows(),
                         made.arithmetic(),
@@ -178,9 +181,7 @@ public final class TuningRun {
         store.makeFolder(FOLDER);
         StartingModel model = StartingModel.of(spec.model());
         Path tokenizer = model.tokenizer();
-        if (!Files.exists(dir.resolve(RunTokenizer.FOLDER))) {
-            RunTokenizer.copy(tokenizer, dir);
-        }
+        RunTokenizer.keep(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
         TrainedPrompt prompt = new TrainedPrompt(request.template(), model.generation());
@@ -215,8 +216,12 @@ public final class TuningRun {
         long steps = steps(spec.train(), spec.examples(), made.rows().samples());
         return spec.withListedEnds(made.listedEnds())
                 .withRows(
-                        here(made.start(), spec),
-                        here(made.tokenizer(), spec),
+                        KeptInputs.start(folder.getParent())
+                                .map(Path::toString)
+                                .orElseGet(() -> here(made.start(), spec)),
+                        KeptInputs.tokenizer(folder.getParent())
+                                .map(Path::toString)
+                                .orElseGet(() -> here(made.tokenizer(), spec)),
                         data,
                         made.rows().sampleLength(),
                         steps);

@@ -74,6 +74,28 @@ final class ForkChanges {
         return new Fork(parent.dir().toString(), fork.step(), changes);
     }
 
+    /** Why a fork will differ from its parent although nobody asked for that, a sentence each. */
+    static List<String> warnings(RecordedRun parent, Recipe recipe) throws IOException {
+        long step = recipe.spec().fork().step();
+        Map<String, String> then = Setting.texts(parent.recipeOf(step + 1).settings());
+        Map<String, String> newest = Setting.texts(parent.recipe().settings());
+        List<String> warnings = new ArrayList<>();
+        Setting.texts(recipe.settings()).forEach((key, text) -> {
+            // a skipped sample belongs to one step, wherever the fork begins
+            if (text.equals(newest.get(key)) && !text.equals(then.get(key)) && !key.equals("train.skip_samples")) {
+                warnings.add("the fork inherits " + key + "=" + text
+                        + " from its parent's newest settings, but the parent trained step " + (step + 1) + " with "
+                        + then.get(key) + ". To keep that value, fork with --set " + key + "=" + then.get(key));
+            }
+        });
+        parent.ledger().replayChapters().stream()
+                .filter(chapter -> chapter.step() >= Math.max(1, step))
+                .forEach(chapter ->
+                        warnings.add("the fork does not inherit the chapter that its parent began after step "
+                                + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
+        return warnings;
+    }
+
     private static void requireSkippable(TrainSpec train, TrainSpec before, long step) {
         for (long sample : train.skipSamples()) {
             long trainedIn = sample / train.globalBatch() + 1;

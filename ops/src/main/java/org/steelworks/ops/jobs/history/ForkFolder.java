@@ -1,6 +1,5 @@
 package org.steelworks.ops.jobs.history;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -9,19 +8,21 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.StartOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.ledger.Fork;
-import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
@@ -30,9 +31,10 @@ import org.steelworks.ops.jobs.files.FileCopies;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLicence;
-import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.files.StartCopy;
 import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.finetune.TuningStart;
 import org.steelworks.ops.jobs.verify.RecordedRun;
 import org.steelworks.ops.jobs.verify.Replay;
 import org.steelworks.ops.jobs.verify.StepReplay;
@@ -47,7 +49,6 @@ final class ForkFolder {
     private static final String UNFINISHED = "fork.tmp";
 
     private static final String METRICS = "metrics.jsonl";
-    private static final String CONFIG = "model.json";
 
     private final RecordedRun parent;
     private final Recipe recipe;
@@ -94,7 +95,8 @@ final class ForkFolder {
     private List<Path> files() {
         Stream<Path> own = Stream.of(
                         METRICS,
-                        CONFIG,
+                        KeptInputs.CONFIG,
+                        StartOrigin.FILE,
                         RunFolder.RECIPE,
                         RunDataFile.FILE,
                         RunTokenizer.FOLDER,
@@ -105,7 +107,18 @@ final class ForkFolder {
         Stream<Path> state = Stream.of(
                         CheckpointFacts.folder(fork.step()), CheckpointFacts.temporaryFolder(fork.step()))
                 .map(checkpoints::resolve);
-        return Stream.concat(own, state).toList();
+        return Stream.concat(Stream.concat(own, state), chapterStarts().stream().map(checkpoints::resolve))
+                .toList();
+    }
+
+    /** The names of the checkpoints that the inherited chapters began with. */
+    private List<String> chapterStarts() {
+        return parent.ledger().replayChapters().stream()
+                .map(Chapter::step)
+                .filter(step -> step > 0 && step < fork.step())
+                .distinct()
+                .map(CheckpointFacts::folder)
+                .toList();
     }
 
     private void requireFree() throws IOException {
@@ -144,6 +157,7 @@ final class ForkFolder {
         if (metrics.chapter() != ledger.chapter()) {
             throw StepFiles.notWritten(parent, METRICS, fork.step());
         }
+        parent.fetchStart(listener::note);
         if (replay.kept().isPresent() && parent.spec().kind().tunes()) {
             // a replay checks this itself; of pretraining, the start matters only as the base of an adapter
             StepReplay.requireSameStart(parent, RunData.recipeDigestOf(parent.spec(), parent.dir()));
@@ -152,9 +166,15 @@ final class ForkFolder {
                 ? replay.replay(listener, Replay::fingerprint)
                 : StepFiles.writeCheckpoint(replay, checkpoints, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
-        String text = RunRecipes.reader()
-                .read(recipe.resolvedYaml(), RunFolder.RECIPE, dir, new Overrides(copyInputs(), Map.of()))
-                .resolvedYaml();
+        for (String checkpoint : chapterStarts()) {
+            // retention of earlier releases may have deleted it
+            if (Files.isDirectory(parent.checkpoints().resolve(checkpoint))) {
+                FileCopies.link(parent.checkpoints().resolve(checkpoint), checkpoints.resolve(checkpoint));
+                Disk.sync(checkpoints);
+            }
+        }
+        copyInputs();
+        String text = recipe.resolvedYaml();
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text.getBytes(StandardCharsets.UTF_8));
         metrics.copyTo(dir);
         ledger.copyTo(unfinished);
@@ -162,35 +182,28 @@ final class ForkFolder {
             file.fork(recorded, fingerprint);
         }
         listener.note(recorded.sentence());
+        ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
     }
 
-    /** Copies the model's configuration, starting weights, tokenizer and example rows. Returns the options that name the copies. */
-    private List<String> copyInputs() throws IOException {
-        List<String> options = new ArrayList<>();
+    /** Copies the model's configuration, starting weights, tokenizer and example rows. A hub model stays in the cache. */
+    private void copyInputs() throws IOException {
         ModelSource model = parent.spec().model();
         StepFiles.copyTokenizer(parent, dir);
         RunLicence.keep(RunLicence.kept(parent.dir()), dir);
-        if (model.tokenizer() != null) {
-            options.add(option("model.tokenizer", RunTokenizer.FOLDER));
-        }
-        if (model.init() != null) {
-            Path start = Path.of(model.init());
-            boolean immutable =
-                    start.startsWith(parent.dir()) || HubName.ofSnapshot(start).isPresent();
-            FileCopies.model(start, dir.resolve(AdaptedModel.START), immutable);
-            options.add(option("model.init", AdaptedModel.START));
+        StartCopy.keepConfig(model.spec(), dir);
+        Path start = model.init() == null ? null : Path.of(model.init());
+        if (parent.dir().resolve(AdaptedModel.START).equals(start)) {
+            FileCopies.linkModel(start, dir.resolve(AdaptedModel.START));
+            Optional<StartOrigin> origin = StartOrigin.of(start);
+            if (origin.isPresent()) {
+                origin.get().write(dir);
+            }
+        } else if (start != null && HubName.ofSnapshot(start).isEmpty()) {
+            TuningStart.copyModel(model, dir);
         }
         if (parent.spec().kind().tunes()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
             TuningRun.adopt(dir);
-        } else {
-            Disk.sync(Files.copy(Path.of(model.config()), dir.resolve(CONFIG)));
-            options.add(option("model.config", CONFIG));
         }
-        return options;
-    }
-
-    private String option(String key, String name) {
-        return key + "=" + TextNode.valueOf(dir.resolve(name).toString());
     }
 }

@@ -9,11 +9,11 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.ManifestText;
-import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunKind;
@@ -23,6 +23,7 @@ import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.finetune.TuningStart;
+import org.steelworks.ops.jobs.hub.RecordedModels;
 import org.steelworks.ops.jobs.verify.RecordedRun;
 import org.steelworks.ops.jobs.verify.Replay;
 import org.steelworks.ops.jobs.verify.StepReplay;
@@ -43,7 +44,7 @@ public final class RunOrigin {
      * @param confined whether a reward program runs without the node's tokens
      */
     public static void prepare(Recipe recipe, Path dir, boolean confined, Replay.Listener listener) throws IOException {
-        if (Files.exists(dir.resolve(StepLedgerFile.FILE))) {
+        if (KeptInputs.hasBegun(dir)) {
             return;
         }
         RunSpec spec = recipe.spec();
@@ -53,7 +54,7 @@ public final class RunOrigin {
             }
             return;
         }
-        if (!TuningStart.isCopied(dir)) {
+        if (!TuningRun.isMade(dir) && !TuningStart.isCopied(spec.model().init(), dir)) {
             writeStep(spec.model().init(), dir.resolve(TuningStart.STEP), confined, listener);
             ModelSource model = spec.model();
             RunLicence.keep(
@@ -67,9 +68,16 @@ public final class RunOrigin {
         }
     }
 
-    /** Writes the state of a model that is named as {@code RUN@STEP}, and does nothing for any other name. */
+    /** Writes the state of a model that is named as {@code RUN@STEP}. Downloads the base of a LoRA run if the cache has lost it. */
     private static void writeStep(String model, Path state, boolean confined, Replay.Listener listener)
             throws IOException {
+        new RecordedModels(confined)
+                .fetch(
+                        Optional.ofNullable(model)
+                                .filter(path -> !path.isEmpty())
+                                .map(Path::of)
+                                .flatMap(RecordedModels::missingBase),
+                        note -> listener.note(note));
         Optional<StepName> name = Optional.ofNullable(model).map(Path::of).flatMap(StepName::of);
         if (name.isEmpty() || Files.exists(state)) {
             return;
@@ -84,7 +92,7 @@ public final class RunOrigin {
     }
 
     /**
-     * Makes the checkpoint that a fork starts from its own. The fork's recipe digest covers its data, so it is known only once a node
+     * Makes the checkpoints that a fork took from its parent its own. The fork's recipe digest covers its data, so it is known only once a node
      * has opened them.
      */
     public static void adopt(RunFolder folder) throws IOException {
@@ -93,7 +101,16 @@ public final class RunOrigin {
             return;
         }
         DirectoryStore store = new DirectoryStore(folder.checkpoints());
-        Manifest manifest = new CheckpointCatalog(store).open(step).manifest();
+        CheckpointCatalog catalog = new CheckpointCatalog(store);
+        adopt(folder, store, catalog.open(step).manifest());
+        for (CheckpointCatalog.Listing earlier : catalog.list()) {
+            if (earlier.complete() && earlier.step() < step) {
+                adopt(folder, store, earlier.checkpoint().manifest());
+            }
+        }
+    }
+
+    private static void adopt(RunFolder folder, DirectoryStore store, Manifest manifest) throws IOException {
         CheckpointFacts old = manifest.facts();
         if (old.base() != null && !old.base().digest().equals(folder.base().digest())) {
             throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
@@ -102,7 +119,7 @@ public final class RunOrigin {
         CheckpointFacts own = new CheckpointFacts(
                 folder.recipeDigest(),
                 old.fingerprint(),
-                step,
+                old.step(),
                 old.appliedSteps(),
                 old.dataLedger(),
                 old.nextSample(),

@@ -61,9 +61,10 @@ public final class StepFiles {
         copyTokenizer(run, folder);
         RunLicence.keep(RunLicence.kept(run.dir()), folder);
         if (run.spec().kind().tunes()) {
-            FileCopies.model(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER), true);
+            FileCopies.linkModel(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER));
         }
         if (run.spec().model().spec().hasLora()) {
+            run.fetchStart(listener::note);
             linkStart(run, folder);
         }
         Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));

@@ -58,6 +58,7 @@ public final class PipelineStages {
         }
         all.addAll(options);
         return RunRecipes.reader()
+                .forRun(folder(stage))
                 .read(
                         recipes.get(stage).resolvedYaml(),
                         "recipe of stage " + name(stage),

@@ -22,6 +22,8 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.upload.UploadRefused.Reason;
 
@@ -44,14 +46,26 @@ public record UploadUsers(ActorSystem<?> system, ActorRef<JobScheduler.Command> 
                 throw unavailable();
             }
             for (JobView job : page.jobs()) {
-                if (job.state() != JobState.SUCCEEDED) {
-                    namedBy(job).forEach(upload -> users.computeIfAbsent(upload, first -> new ArrayList<>())
-                            .add(job.id()));
-                }
+                Set<UploadId> needed = job.state() == JobState.SUCCEEDED ? uncopiedStart(job) : namedBy(job);
+                needed.forEach(upload -> users.computeIfAbsent(upload, first -> new ArrayList<>())
+                        .add(job.id()));
             }
             next = Optional.ofNullable(page.next()).map(JobId::new);
         } while (next.isPresent());
         return users;
+    }
+
+    /** A finished run of an earlier release has no copy of its starting weights, so it still needs their upload. */
+    private static Set<UploadId> uncopiedStart(JobView job) throws IOException {
+        Path run = Path.of(job.dir());
+        if (!job.trains() || Files.exists(run.resolve(KeptInputs.START))) {
+            return Set.of();
+        }
+        return UploadId.in(FolderRecipe.recorded(run)
+                .lines()
+                .filter(line -> line.startsWith("  init: "))
+                .findFirst()
+                .orElse(""));
     }
 
     private Set<UploadId> namedBy(JobView job) throws IOException {

@@ -149,7 +149,7 @@ public final class LedgerReplay {
                             + " needs access to the whole run folder");
         }
         try (RecordedRun run = RecordedRun.open(dir, checkpoints, false);
-                RunData data = RunData.open(run.spec(), run.dir())) {
+                RunData data = run.openData(note -> {})) {
             List<ReplayPlan.Part> parts = parts(run, from, to);
             Fingerprint last = parts.get(parts.size() - 1).chapter().fingerprint();
             RunSetup setup = run.setupOf(to).matching(last);
@@ -177,9 +177,9 @@ public final class LedgerReplay {
 
     private List<Verdict> verify(long from, long to) throws IOException {
         List<ReplayPlan.Part> parts = ReplayPlan.chapters(run.ledger().replayChapters(), from, to);
-        int threads = run.threads(parts.get(parts.size() - 1).chapter().fingerprint());
-        try (RunData data = RunData.open(run.spec(), run.dir());
-                DeviceThread device = DeviceThread.start(new DeviceSettings(threads, 1))) {
+
+        try (RunData data = run.openData(listener::note);
+                DeviceThread device = DeviceThread.start(new DeviceSettings(1, 1))) {
             List<Start> starts = new ArrayList<>();
             for (ReplayPlan.Part part : parts) {
                 Start start = start(part, data.recipeDigest());
@@ -203,6 +203,7 @@ public final class LedgerReplay {
             List<Optional<String>> foreign = new ArrayList<>();
             for (Start start : starts) {
                 RunSetup setup = run.setupOf(start.part().from()).matching(start.fingerprint());
+                DeviceThread.useThreads(run.threads(start.fingerprint()));
                 foreign.add(foreign(start, RunDevice.fingerprint(library, setup)));
             }
             List<Verdict> verdicts = new ArrayList<>();
@@ -224,6 +225,7 @@ public final class LedgerReplay {
             throws IOException, InterruptedException {
         ReplayPlan.Part part = start.part();
         foreign.ifPresent(listener::note);
+        DeviceThread.useThreads(run.threads(start.fingerprint()));
         try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
             ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
             String note = foreign.map(why -> ". Note: " + why).orElse("");

@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -23,9 +25,11 @@ import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.ops.jobs.data.RunData;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.hub.RecordedModels;
 
 /**
  * A training run as its folder records it at one moment. The run may continue meanwhile. Only reads; blocks on the disk. Owned by one
@@ -89,12 +93,24 @@ public final class RecordedRun implements Closeable {
                     file + ": there is no such file; a run writes it when it starts, so check that"
                             + " this is a run's folder");
         }
-        return RunRecipes.reader().read(file, new Overrides(options, Map.of()));
+        return RunRecipes.reader().withHub(new RecordedModels(confined)).read(file, new Overrides(options, Map.of()));
     }
 
     /** A recipe's run with this run's rows and starting weights. */
     public RunSpec prepared(Recipe of) throws IOException {
         return TuningRun.read(confined ? of.spec().asConfined() : of.spec(), dir);
+    }
+
+    /** Downloads the starting weights if they are a hub model that the cache has lost. */
+    public void fetchStart(Consumer<String> notes) throws IOException {
+        new RecordedModels(confined)
+                .fetch(Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(RecordedModels::missing), notes);
+    }
+
+    /** Opens the samples and reads the starting weights, as a replay needs. */
+    RunData openData(Consumer<String> notes) throws IOException {
+        fetchStart(notes);
+        return RunData.open(spec, dir);
     }
 
     /** Absolute. */

@@ -101,7 +101,7 @@ public final class StepReplay {
         Base base =
                 facts == null ? Base.initial() : Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder());
         Fingerprint fingerprint = ReplayPlan.fingerprint(part, run.kept());
-        try (RunData data = RunData.open(run.spec(), run.dir());
+        try (RunData data = run.openData(listener::note);
                 DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(fingerprint), 1))) {
             requireSameStart(run, data.recipeDigest());
             return device.call("replay", () -> {

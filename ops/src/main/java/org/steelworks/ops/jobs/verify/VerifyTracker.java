@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
 
 /**
@@ -77,7 +78,14 @@ public final class VerifyTracker {
 
     private static Optional<String> difference(Part part, Fingerprint here) {
         Fingerprint wanted = part.chapter().fingerprint();
-        return wanted == null ? Optional.empty() : wanted.difference(here.with(Arithmetic.of(wanted)));
+        if (wanted == null) {
+            return Optional.empty();
+        }
+        // a process replays each chapter with that chapter's arithmetic and threads
+        Map<String, String> items =
+                new HashMap<>(here.with(Arithmetic.of(wanted)).items());
+        items.computeIfPresent(DeviceFacts.THREADS, wanted.items()::getOrDefault);
+        return wanted.difference(new Fingerprint(items));
     }
 
     private List<Part> wanted(Collection<Part> parts) {

@@ -10,12 +10,12 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.ops.jobs.verify.ReplayPlan.Part;
 
 class VerifyTrackerTest {
-    private static final Fingerprint ONE = new Fingerprint(Map.of("threads", "1"));
-    private static final Fingerprint TWO = new Fingerprint(Map.of("threads", "2"));
+    private static final Fingerprint ONE = new Fingerprint(Map.of("libtorch", "1"));
+    private static final Fingerprint TWO = new Fingerprint(Map.of("libtorch", "2"));
     private static final Chapter FIRST = Chapter.first(ONE);
     private static final Part A = new Part(FIRST, 1, 10, 20);
     private static final Part B = new Part(FIRST, 11, 20, 20);
-    private static final Part C = new Part(new Chapter(2, 20, TWO, "threads was 1, now 2"), 21, 25, Long.MAX_VALUE);
+    private static final Part C = new Part(new Chapter(2, 20, TWO, "libtorch was 1, now 2"), 21, 25, Long.MAX_VALUE);
 
     private static VerifiedPart verdict(Part part, String difference) {
         return new VerifiedPart(part.from(), part.to(), part.from() - 1, difference, List.of(), null);
@@ -64,12 +64,12 @@ class VerifyTrackerTest {
     void shouldGivePartsOnlyToMachinesThatComputeTheirBits() {
         VerifyTracker book = new VerifyTracker(List.of(A, C), List.of());
 
-        assertThat(book.useless(new Fingerprint(Map.of("threads", "3")))).isPresent();
+        assertThat(book.useless(new Fingerprint(Map.of("libtorch", "3")))).isPresent();
         assertThat(book.useless(TWO)).isEmpty();
         assertThat(book.deal("two", TWO)).contains(C);
         assertThat(book.useless(TWO)).as("its part may be lost").isEmpty();
         book.verified("two", verdict(C, null));
-        assertThat(book.useless(TWO)).hasValueSatisfying(why -> assertThat(why).contains("threads"));
+        assertThat(book.useless(TWO)).hasValueSatisfying(why -> assertThat(why).contains("libtorch"));
 
         book.passOver("nobody computes them");
 

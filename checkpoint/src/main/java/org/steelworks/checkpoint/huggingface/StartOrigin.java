@@ -1,0 +1,52 @@
+package org.steelworks.checkpoint.huggingface;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+
+/**
+ * Where the folder {@code start} of a run came from. It is only a hint: the run works without it.
+ *
+ * @param source the run's {@code model.init}, as a path
+ * @param sourceStamp the {@link ModelImport#stamp} of that folder when it was copied; empty if the weights were converted
+ * @param copyStamp the same of the copy
+ */
+public record StartOrigin(String source, String sourceStamp, String copyStamp) {
+    /** Its file in the run's folder. */
+    public static final String FILE = "start.origin.json";
+
+    private static final int MAX_BYTES = 1 << 20;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    public StartOrigin {
+        Objects.requireNonNull(source);
+        Objects.requireNonNull(sourceStamp);
+        Objects.requireNonNull(copyStamp);
+    }
+
+    /** The origin of a model folder; empty unless a run made it as its start. */
+    public static Optional<StartOrigin> of(Path folder) {
+        Path file = folder.resolveSibling(FILE);
+        if (!folder.endsWith(AdaptedModel.START) || !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            return Optional.empty();
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return Optional.ofNullable(JSON.readValue(in.readNBytes(MAX_BYTES), StartOrigin.class));
+        } catch (IOException e) {
+            LoggerFactory.getLogger(StartOrigin.class).warn("{} cannot be read and is ignored", file, e);
+            return Optional.empty();
+        }
+    }
+
+    public void write(Path run) throws IOException {
+        new AtomicPublish(new DirectoryStore(run)).file("", FILE, JSON.writeValueAsBytes(this));
+    }
+}

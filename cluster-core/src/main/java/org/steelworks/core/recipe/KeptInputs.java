@@ -1,0 +1,190 @@
+package org.steelworks.core.recipe;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * The copies that a run keeps of its starting model, its model configuration and its tokenizer. Once the run has begun, they replace
+ * the originals. The text of its recipe still names the originals, so it holds no path of the run's own folder. Blocks on the disk.
+ */
+public final class KeptInputs {
+    /** The folder with the starting weights. */
+    public static final String START = "start";
+
+    /** The file with the model configuration. */
+    public static final String CONFIG = "start.config.json";
+
+    /** The folder with the tokenizer. */
+    public static final String TOKENIZER = "tokenizer";
+
+    private static final String RECIPE = "recipe.resolved.yaml";
+    private static final String INIT = "model.init";
+    private static final String MODEL_CONFIG = "config.json";
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Logger LOG = LoggerFactory.getLogger(KeptInputs.class);
+
+    private final Path run;
+    private final RecipeValues values;
+    private final RecipeValues recorded;
+
+    private KeptInputs(Path run, RecipeValues values) throws IOException {
+        this.run = run;
+        this.values = values;
+        this.recorded = RecipeReader.values(
+                RecipeReader.parsed(smallText(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
+    }
+
+    /** Whether the ledger in a folder has a line. Until then, the run may be started again with other inputs. */
+    public static boolean hasBegun(Path run) {
+        return run.resolve("ledger.jsonl").toFile().length() > 0;
+    }
+
+    /** A run's starting weights; empty if it keeps none, or if a standby node has copied only some of them. */
+    public static Optional<Path> start(Path run) {
+        return Optional.of(run.resolve(START)).filter(KeptInputs::hasWeights);
+    }
+
+    /** A run's tokenizer, if it keeps one. */
+    public static Optional<Path> tokenizer(Path run) {
+        return Optional.of(run.resolve(TOKENIZER)).filter(copy -> Stream.of("tokenizer.json", "vocab.json")
+                .map(copy::resolve)
+                .anyMatch(Files::exists));
+    }
+
+    /** Whether a Hugging Face folder has its single weight file, or all files that its index names. */
+    public static boolean hasWeights(Path folder) {
+        Path index = folder.resolve("model.safetensors.index.json");
+        if (!Files.isRegularFile(index)) {
+            return Files.isRegularFile(folder.resolve("model.safetensors"));
+        }
+        try {
+            for (JsonNode file : field(index, "weight_map")) {
+                if (!Files.isRegularFile(folder.resolve(file.asText()))) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException | InvalidPathException e) {
+            LOG.debug("{} cannot be read", index, e);
+            return false;
+        }
+    }
+
+    /** Makes a training recipe use the copies of the run in {@code dir}. A fork uses those of its parent until it has begun. */
+    static void apply(RecipeValues values, Path dir) {
+        String parent = values.text("fork.run");
+        Path run = (parent == null || hasBegun(dir) ? dir : Path.of(parent))
+                .toAbsolutePath()
+                .normalize();
+        try {
+            if (hasBegun(run)) {
+                new KeptInputs(run, values).apply();
+            }
+        } catch (IOException | RecipeException e) {
+            // the comparison with the recorded recipe reports this to the user
+            LOG.debug("the recipe in {} cannot be read", run, e);
+        }
+    }
+
+    private void apply() throws IOException {
+        boolean tunes = values.kind().tunes();
+        if (tunes && !Files.exists(run.resolve("examples/rows.json"))) {
+            // lost rows are encoded again from the originals
+            return;
+        }
+        String key = tunes ? INIT : "model.config";
+        if (isUnchanged(key)) {
+            model(Path.of(recorded.get(key).toString())).ifPresent(values::keepModel);
+        }
+        if (!tunes && values.keptModel() != null) {
+            use(key, Files.exists(run.resolve(CONFIG)) ? run.resolve(CONFIG) : recorded.get(key));
+        }
+        if (!tunes || values.keptModel() != null) {
+            start(run).ifPresent(copy -> use(INIT, copy));
+        }
+        tokenizer(run).ifPresent(copy -> use("model.tokenizer", copy));
+        // the rows hold the reference's values, so it is not looked up
+        use("dpo.reference", recorded.get("dpo.reference"));
+    }
+
+    private void use(String key, Object copy) {
+        if (isUnchanged(key)) {
+            values.useCopy(key, recorded.get(key), copy.toString());
+        }
+    }
+
+    /** Whether a key names what the run recorded, or a deleted file of that name in a project that may have moved. */
+    private boolean isUnchanged(String key) {
+        Object asked = values.get(key);
+        Object known = recorded.get(key);
+        if (asked == null || known == null || asked.equals(known)) {
+            return asked != null && known != null;
+        }
+        Path path = Path.of(asked.toString());
+        // a relative path such as models/base reads as a hub name once it is deleted
+        return known instanceof String original
+                && (asked instanceof HubName
+                        ? Path.of(original).endsWith(path)
+                        : !Files.exists(StepName.folderOf(path))
+                                && Path.of(original).endsWith(path.getFileName()));
+    }
+
+    /** Runs of earlier releases have no {@link #CONFIG}, but their checkpoints state the model too. */
+    private Optional<ModelSpec> model(Path original) throws IOException {
+        List<Path> files = new ArrayList<>(List.of(run.resolve(CONFIG)));
+        if (original.isAbsolute()) {
+            files.addAll(List.of(original, original.resolve(MODEL_CONFIG)));
+        }
+        String chosen = recorded.text("checkpoint.dir");
+        Path checkpoints = chosen == null ? run.resolve("checkpoints") : Path.of(chosen);
+        if (Files.isDirectory(checkpoints)) {
+            Disk.list(checkpoints).forEach(checkpoint -> files.add(checkpoint.resolve("manifest.json")));
+        }
+        if (original.isAbsolute() && !Files.exists(StepName.folderOf(original))) {
+            // forks of earlier releases have model.json
+            files.addAll(List.of(run.resolve("model.json"), run.resolve(START).resolve(MODEL_CONFIG)));
+        }
+        return files.stream()
+                .filter(Files::isRegularFile)
+                .map(KeptInputs::modelIn)
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    private static Optional<ModelSpec> modelIn(Path file) {
+        try {
+            String json = file.endsWith("manifest.json") ? field(file, "model").toString() : smallText(file);
+            return Optional.of(ModelConfigReader.read(json, file.toString()));
+        } catch (IOException | IllegalArgumentException e) {
+            // another file may state the model, and the recipe digest proves that it is the run's
+            LOG.debug("{} states no model", file, e);
+            return Optional.empty();
+        }
+    }
+
+    private static String smallText(Path file) throws IOException {
+        if (!Files.isRegularFile(file) || Files.size(file) > RecipeReader.MAX_BYTES) {
+            throw new IOException(file + " is not a file of at most " + RecipeReader.MAX_BYTES + " bytes");
+        }
+        return Files.readString(file);
+    }
+
+    /** One field of the object in a file. The other fields are not kept in memory. */
+    private static JsonNode field(Path file, String name) throws IOException {
+        return JSON.reader().at("/" + name).forType(JsonNode.class).readValue(file.toFile());
+    }
+}

@@ -1,0 +1,159 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.StartOrigin;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.jobs.data.RunData;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.upload.UploadStore;
+
+/** What a run copies before its first step, and how it finds the copies later. */
+class KeptInputsTest {
+    private static final String WEIGHTS = "model.safetensors";
+    private static final Path ORIGINAL = TinyModel.golden("raw_raw/" + WEIGHTS);
+
+    @TempDir
+    private Path folder;
+
+    private Path base;
+
+    @BeforeEach
+    void writeInputs() throws IOException {
+        base = TinyModel.write(folder.resolve("models/base"));
+        Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
+    }
+
+    private Recipe read(Object init, Path run) {
+        String text = "{kind: sft, model: {init: " + init + "}, lora: {rank: 2}, data: {train: [{path: rows.jsonl}]},"
+                + " train: {global_batch: 1, micro_batch: 1}}";
+        return RunRecipes.reader().forRun(run).read(text, "recipe", folder, Overrides.none());
+    }
+
+    /** A LoRA run with its rows, its recipe, a line in its ledger and a checkpoint. */
+    private Path begin(Path init, String name) throws IOException {
+        Path run = Files.createDirectories(folder.resolve(name));
+        Recipe recipe = read(init, run);
+        RunSpec prepared = TuningRun.prepared(recipe.spec(), run);
+        Disk.delete(run.resolve(RunTokenizer.FOLDER));
+        TinyLora.writeRun(run, Path.of(prepared.model().init()), 1);
+        Files.writeString(
+                run.resolve(RunFolder.RECIPE),
+                "# recipe digest " + RunData.recipeDigestOf(prepared, run) + "\n" + recipe.resolvedYaml());
+        try (StepLedgerFile ledger = StepLedgerFile.open(new DirectoryStore(run), "")) {
+            Fingerprint fingerprint =
+                    CheckpointLocation.find(run).checkpoint().manifest().facts().fingerprint();
+            ledger.begin(new Chapter(2, 0, fingerprint, "other threads"));
+        }
+        return run;
+    }
+
+    private static Path start(Path run) {
+        return run.resolve("start").resolve(WEIGHTS);
+    }
+
+    private static void changeInPlace(Path model) throws IOException {
+        byte[] bytes = Files.readAllBytes(model.resolve(WEIGHTS));
+        bytes[bytes.length - 4] ^= 1;
+        Files.write(model.resolve(WEIGHTS), bytes);
+    }
+
+    private String exportedBase(Path run, String name) throws IOException {
+        Steel.ok("export", run, "--adapter", "--out", folder.resolve(name));
+        return Steel.JSON
+                .readTree(folder.resolve(name).resolve("adapter_config.json").toFile())
+                .path("base_model_name_or_path")
+                .asText();
+    }
+
+    @Test
+    void runsShareOneCopyThatOverwritingTheOriginalDoesNotChange() throws IOException {
+        Path first = begin(base, "first");
+        Path second = begin(base, "second");
+        assertThat(exportedBase(first, "before")).isEqualTo(base.toRealPath().toString());
+        try (ModelImport original = ModelImport.open(base);
+                ModelImport copy = ModelImport.open(second.resolve("start"))) {
+            assertThat(copy.identity()).as("a server loads them once").isEqualTo(original.identity());
+        }
+
+        changeInPlace(base);
+
+        assertThat(Files.isSameFile(start(first), start(second))).isTrue();
+        assertThat(start(first)).hasSameBinaryContentAs(ORIGINAL);
+        assertThat(start(begin(base, "third"))).hasSameBinaryContentAs(base.resolve(WEIGHTS));
+        assertThat(exportedBase(first, "after"))
+                .isEqualTo(first.resolve("start").toRealPath().toString());
+    }
+
+    @Test
+    void anUploadedBaseIsLinkedAndOutlivesItsUpload() throws IOException {
+        Path upload = TinyModel.write(UploadStore.folderOf(folder, "token").resolve("0".repeat(32)));
+        Path run = begin(upload, "run");
+        assertThat(Files.isSameFile(start(run), upload.resolve(WEIGHTS))).isTrue();
+
+        Disk.delete(upload);
+
+        Steel.ok("export", run, "--out", folder.resolve("merged"));
+    }
+
+    @Test
+    void aDeletedRelativePathIsNotTakenForAHubName() throws IOException {
+        Path run = Files.move(begin(base, "run"), folder.resolve("moved"));
+        Disk.delete(base);
+
+        Recipe recipe = read("models/base", run);
+
+        assertThat(recipe.spec().model().init()).isEqualTo(run.resolve("start").toString());
+        assertThat(recipe.resolvedYaml()).contains(base.toString()).doesNotContain(run.toString());
+    }
+
+    @Test
+    void anAttemptWithoutAStepDoesNotFixTheInputs() throws IOException {
+        Path run = Files.createDirectories(folder.resolve("run"));
+        TuningRun.prepared(read(base, run).spec(), run);
+        Disk.delete(run.resolve(TuningRun.FOLDER));
+        changeInPlace(base);
+        Files.writeString(base.resolve("vocab.json"), "\n", StandardOpenOption.APPEND);
+
+        TuningRun.prepared(read(base, run).spec(), run);
+
+        assertThat(start(run)).hasSameBinaryContentAs(base.resolve(WEIGHTS));
+        assertThat(run.resolve("tokenizer/vocab.json")).hasSameBinaryContentAs(base.resolve("vocab.json"));
+    }
+
+    @Test
+    void aRunOfAnEarlierReleaseGetsACopyOfAnUnchangedOriginalOnly() throws IOException {
+        Path run = begin(base, "run");
+        Path rows = run.resolve("examples/rows.json");
+        Files.writeString(rows, Files.readString(rows).replace(run + "/start", base.toString()));
+        Disk.delete(run.resolve("start"));
+        Files.delete(run.resolve(StartOrigin.FILE));
+
+        changeInPlace(base);
+        TuningRun.prepared(read(base, run).spec(), run);
+        assertThat(start(run)).doesNotExist();
+
+        changeInPlace(base);
+        TuningRun.prepared(read(base, run).spec(), run);
+        assertThat(start(run)).hasSameBinaryContentAs(ORIGINAL);
+    }
+}

@@ -1,0 +1,35 @@
+package org.steelworks.ops.cli;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Features work together: after any {@link DrawnHistory}, {@code ledger verify}, {@code export} and an unchanged fork agree.
+ * {@code steel.histories} is the number of histories, and {@code steel.histories.first} the first seed.
+ */
+class RunHistorySystemTest {
+    static LongStream seeds() {
+        long first = Long.getLong("steel.histories.first", 0);
+        return LongStream.range(first, first + Long.getLong("steel.histories", 2));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    @Timeout(900)
+    void verificationExportAndAnUnchangedForkAgree(long seed, @TempDir Path folder) {
+        DrawnHistory history = new DrawnHistory(seed, folder);
+        try {
+            history.play();
+        } catch (AssertionError | IOException | RuntimeException e) {
+            throw new AssertionError(
+                    "repeat with -Dsteel.histories.first=" + seed + " -Dsteel.histories=1: " + e.getMessage() + "\n"
+                            + history,
+                    e);
+        }
+    }
+}
