@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -174,30 +173,36 @@ public final class PeftConfig {
                 : otherBase.toAbsolutePath().toString();
     }
 
-    /** The folders that the base model's name may mean, in order: relative to the adapter, then to the current folder. */
-    public List<Path> basePaths() {
-        String name = baseName();
-        return Stream.of(folder.resolve(name), Path.of(name))
-                .map(path -> path.toAbsolutePath().normalize())
-                .distinct()
-                .toList();
+    /** The path that the base model's name means relative to the adapter. */
+    public Path namedBase() {
+        return folder.resolve(baseName()).toAbsolutePath().normalize();
+    }
+
+    /** The base model's folder: {@link #namedBase}, or else the name relative to the current folder, as PEFT reads it. */
+    public Optional<Path> localBase() {
+        return Stream.of(namedBase(), Path.of(baseName()).toAbsolutePath().normalize())
+                .filter(Files::isDirectory)
+                .findFirst();
     }
 
     /** The base model's name on the hub; empty where it is a folder. */
     public Optional<HubName> baseOnHub() {
+        return baseAsHubName().filter(name -> localBase().isEmpty());
+    }
+
+    /** The same without regard to the current folder. */
+    public Optional<HubName> baseAsHubName() {
         String revision = config.path("revision").isTextual()
                 ? "@" + config.path("revision").asText()
                 : "";
-        return HubName.parse(baseName() + revision)
-                .filter(name -> basePaths().stream().noneMatch(Files::exists));
+        return HubName.parse(baseName() + revision).filter(name -> !Files.exists(namedBase()));
     }
 
     /** @throws NoSuchFileException where the base is neither a folder nor in the hub's cache */
     public Path baseFolder() throws NoSuchFileException {
         Optional<HubName> onHub = baseOnHub();
-        return Stream.concat(basePaths().stream(), onHub.flatMap(HubCache.ofProcess()::snapshot).stream())
-                .filter(Files::isDirectory)
-                .findFirst()
+        return localBase()
+                .or(() -> onHub.flatMap(HubCache.ofProcess()::snapshot).filter(Files::isDirectory))
                 .orElseThrow(() -> new NoSuchFileException("the base model " + baseName() + " of the adapter " + folder
                         + (onHub.isPresent()
                                 ? " is neither a folder nor in the hub's cache: download it with steel generate --model "

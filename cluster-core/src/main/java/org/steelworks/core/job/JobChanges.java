@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -7,7 +8,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.FixedRecipeKeys;
-import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
@@ -15,20 +15,12 @@ import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
 /** Decides a requested change with the rules. Only {@link #read} opens the files that a recipe names. */
-record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
-
-    /**
-     * A recipe to read.
-     *
-     * @param runRecipe that of the job whose run it continues, and whose commits of hub models it keeps; or null
-     * @param runDir the folder of that job, or null
-     */
-    record Source(String text, String name, String folder, String runRecipe, String runDir) {}
+record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock) {
 
     /** The recipe that {@link #decide} needs for a change; null if it needs none. */
-    Source source(JobTable table, JobScheduler.Change change) {
+    RecipeSource source(JobTable table, JobScheduler.Change change) {
         if (change instanceof JobScheduler.Revise revise && table.submission(revise.clientKey()) != null) {
-            return new Source(revise.recipe(), revise.recipeName(), revise.folder(), null, null);
+            return new RecipeSource(revise.recipe(), revise.recipeName(), revise.folder(), List.of());
         }
         if (!(change instanceof JobScheduler.Submit submit)) {
             return null;
@@ -43,11 +35,12 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
                 : null;
     }
 
-    private static Source source(JobScheduler.Submit submit, Job job) {
-        return new Source(
+    private static RecipeSource source(JobScheduler.Submit submit, Job job) {
+        return new RecipeSource(
                 submit.recipe(),
                 submit.recipeName(),
                 submit.folder(),
+                List.of(),
                 job == null ? null : job.recipe(),
                 job == null ? null : job.dir());
     }
@@ -60,13 +53,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
     }
 
     /** Blocks, so it must not run in the scheduler's actor. */
-    Recipe read(Source source) {
-        RecipeReader reader =
-                source.runRecipe() == null ? recipes : recipes.resuming(source.runRecipe(), Path.of(source.runDir()));
-        return reader.read(source.text(), source.name(), Path.of(source.folder()), Overrides.none());
+    Recipe read(RecipeSource source) throws IOException {
+        return launcher.read(source, recipes);
     }
 
-    /** @param reading of the change's {@link Source}; null if it has none */
+    /** @param reading of the change's {@link RecipeSource}; null if it has none */
     ChangeRule.Outcome decide(JobTable table, JobScheduler.Change change, RecipeReading reading) {
         long now = clock.millis();
         try {
@@ -76,7 +67,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
                 return revise(table, revise, reading, now);
             }
         } catch (RecipeException e) {
-            return ChangeRule.refuse(Cause.INVALID_RECIPE, e.getMessage(), "Correct the recipe and try again");
+            return invalid(e.getMessage());
         }
         if (change instanceof JobScheduler.Recall recall) {
             return recall(table, recall.submit());
@@ -92,11 +83,18 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
         return ChangeRule.scale(table, (JobScheduler.Scale) change, now);
     }
 
+    private static ChangeRule.Outcome invalid(String why) {
+        return ChangeRule.refuse(Cause.INVALID_RECIPE, why, "Correct the recipe and try again");
+    }
+
     private ChangeRule.Outcome submit(JobTable table, JobScheduler.Submit submit, RecipeReading reading, long now) {
         SubmitRule.Outcome outcome = SubmitRule.beforeRecipe(table, submit, settings);
         if (outcome == null) {
+            if (reading.refusal() != null) {
+                return invalid(reading.refusal());
+            }
             Job before = lastIn(table, submit.dir());
-            Recipe recipe = reading.get();
+            Recipe recipe = reading.recipe();
             for (Job earlier : table.all()) {
                 recipe = earlier.dir().equals(submit.dir()) ? resuming(recipe, earlier) : recipe;
             }
@@ -150,8 +148,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
     }
 
     private boolean repeats(Job job, JobScheduler.Submit submit, RecipeReading reading) {
+        if (reading.refusal() != null) {
+            return false;
+        }
         try {
-            Recipe recipe = resuming(reading.get(), job);
+            Recipe recipe = resuming(reading.recipe(), job);
             return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
                     .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
         } catch (RecipeException notThatOfAJob) {
@@ -165,8 +166,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, Clock clock) {
             return unknownKey(revise.clientKey());
         }
         Job job = table.find(earlier.job());
+        if (reading.refusal() != null) {
+            return invalid(reading.refusal());
+        }
         Path folder = Path.of(revise.folder());
-        Recipe recipe = withWeightsOf(job, reading.get());
+        Recipe recipe = withWeightsOf(job, reading.recipe());
         List<String> differences = recipes.fixedKeys(recipe.resolvedYaml(), revise.recipeName(), folder)
                 .differences(recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), folder));
         return ReviseRule.decide(table, job, revise, recipe, differences, now);

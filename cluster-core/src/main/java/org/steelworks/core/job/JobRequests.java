@@ -137,7 +137,7 @@ final class JobRequests {
     private void make(Change asked) {
         JobScheduler.WithRecipe read = asked instanceof JobScheduler.WithRecipe with ? with : null;
         Change change = read == null ? asked : read.change();
-        JobChanges.Source source = changes.source(table, change);
+        RecipeSource source = changes.source(table, change);
         if (source == null) {
             apply(asked, changes.decide(table, change, null));
         } else if (read != null && read.source().equals(source)) {

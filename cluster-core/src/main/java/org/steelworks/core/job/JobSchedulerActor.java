@@ -93,7 +93,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 context.messageAdapter(JobJournal.Answer.class, FromJournal::new));
         this.requests = new JobRequests(
-                new JobChanges(settings, recipes, clock),
+                new JobChanges(settings, recipes, launcher, clock),
                 journal,
                 runs,
                 watch,

@@ -1,14 +1,12 @@
 package org.steelworks.core.job;
 
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
@@ -16,7 +14,6 @@ import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
-import org.steelworks.core.recipe.RecipeProblem;
 
 /**
  * The result of reading a recipe. Reading waits for disks and child processes, so it has its own threads and never runs in an actor.
@@ -24,7 +21,7 @@ import org.steelworks.core.recipe.RecipeProblem;
  * @param recipe null if it was refused
  * @param refusal null if it was read
  */
-record RecipeReading(Recipe recipe, RecipeException refusal) {
+record RecipeReading(Recipe recipe, String refusal) {
     private static final int MAX_THREADS = 64;
     private static final int MAX_COMMANDS = 4096;
     private static final Executor THREADS = threads();
@@ -42,28 +39,23 @@ record RecipeReading(Recipe recipe, RecipeException refusal) {
     }
 
     /** Starts to read. Every failure becomes a refusal of the recipe with that name. */
-    static void start(String name, Supplier<Recipe> read, Consumer<RecipeReading> then) {
-        var unused = CompletableFuture.supplyAsync(read, THREADS)
+    static void start(String name, Futures.Blocking<Recipe> read, Consumer<RecipeReading> then) {
+        var unused = Futures.supply(THREADS, read)
                 .handle((recipe, failure) ->
                         new RecipeReading(recipe, failure == null ? null : refusal(name, Futures.cause(failure))))
                 .thenAccept(then);
     }
 
-    private static RecipeException refusal(String name, Throwable failure) {
-        if (failure instanceof RecipeException refused) {
-            return refused;
+    private static String refusal(String name, Throwable failure) {
+        if (failure instanceof RecipeException || failure instanceof IOException) {
+            return Futures.message(failure);
         }
         LoggerFactory.getLogger(JobScheduler.class).warn("{} cannot be read", name, failure);
-        return new RecipeException(List.of(new RecipeProblem(
-                RecipeProblem.Code.UNREADABLE,
-                name,
-                "",
-                Futures.message(failure),
-                "Check the files that the recipe names")));
+        return name + " cannot be read: " + Futures.message(failure);
     }
 
     /** An actor that reads a job's recipe and then becomes {@code next}, which receives the messages that came meanwhile. */
-    static <T> Behavior<T> before(Supplier<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
+    static <T> Behavior<T> before(Futures.Blocking<Recipe> read, Function<RecipeReading, Behavior<T>> next) {
         return Behaviors.<Object>setup(context -> Behaviors.withStash(MAX_COMMANDS, stash -> {
                     start(Runs.RECIPE, read, context.getSelf()::tell);
                     return Behaviors.receiveMessage(message -> {
@@ -76,13 +68,5 @@ record RecipeReading(Recipe recipe, RecipeException refusal) {
                     });
                 }))
                 .narrow();
-    }
-
-    /** @throws RecipeException if it was refused */
-    Recipe get() {
-        if (refusal != null) {
-            throw refusal;
-        }
-        return recipe;
     }
 }

@@ -1,8 +1,11 @@
 package org.steelworks.core.job;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
 
 /**
  * Makes the behaviour that runs a job: what each kind of run does is known to the composition root alone. The job
@@ -17,9 +20,14 @@ public interface RunLauncher {
      * Checks that a job's recipe still leads only to the inputs that it was accepted with. It is called before the recipe is read,
      * on a thread that may block.
      *
-     * @throws org.steelworks.core.recipe.RecipeException if it leads to anything else
+     * @throws IOException if it leads to anything else
      */
-    default void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) {}
+    default void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) throws IOException {}
+
+    /** Reads a recipe, on a thread that may block. A node does this in a child process instead of with the scheduler's reader. */
+    default Recipe read(RecipeSource source, RecipeReader recipes) throws IOException {
+        return source.readWith(recipes);
+    }
 
     /** Makes the behaviour that downloads a job's hub models and then runs it. */
     default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {

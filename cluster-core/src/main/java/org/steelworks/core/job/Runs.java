@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -14,9 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 
 /**
@@ -108,8 +107,8 @@ final class Runs {
         }
     }
 
-    private static Behavior<RunCommand> failed(Job job, RecipeException refusal, ActorRef<RunUpdate> updates) {
-        updates.tell(new RunUpdate.Failed(job.step(), refusal.getMessage()));
+    private static Behavior<RunCommand> failed(Job job, String refusal, ActorRef<RunUpdate> updates) {
+        updates.tell(new RunUpdate.Failed(job.step(), refusal));
         return Behaviors.receiveMessage(command -> {
             if (command instanceof RunCommand.ChangeData asked) {
                 refuse(asked, refusal);
@@ -118,33 +117,30 @@ final class Runs {
         });
     }
 
-    private static void refuse(RunCommand.ChangeData asked, RecipeException refusal) {
+    private static void refuse(RunCommand.ChangeData asked, String refusal) {
         asked.replyTo()
                 .tell(new JobAnswer.Refused(
-                        JobAnswer.Cause.INVALID_RECIPE,
-                        refusal.getMessage(),
-                        "Restore the files that the recipe needs"));
+                        JobAnswer.Cause.INVALID_RECIPE, refusal, "Restore the files that the recipe needs"));
     }
 
-    private Recipe storedRecipe(Job job) {
+    private Recipe storedRecipe(Job job) throws IOException {
         Path dir = Path.of(job.dir());
         if (job.inputs() != null) {
             launcher.requireInputs(job.recipe(), dir, job.owner(), job.inputs());
         }
-        return recipes.read(job.recipe(), RECIPE, dir, Overrides.none());
+        return read(job, List.of());
+    }
+
+    private Recipe read(Job job, List<String> options) throws IOException {
+        return launcher.read(new RecipeSource(job.recipe(), RECIPE, job.dir(), options), recipes);
     }
 
     /** The job's recipe; a job that was scaled below {@code cluster.workers.min} waits for no more workers than it may have. */
-    private Recipe recipe(Job job) {
-        Path dir = Path.of(job.dir());
+    private Recipe recipe(Job job) throws IOException {
         Recipe recipe = storedRecipe(job);
         return !job.trains() || recipe.spec().cluster().minWorkers() <= job.minWorkers()
                 ? recipe
-                : recipes.read(
-                        job.recipe(),
-                        RECIPE,
-                        dir,
-                        new Overrides(List.of("cluster.workers.min=" + job.minWorkers()), Map.of()));
+                : read(job, List.of("cluster.workers.min=" + job.minWorkers()));
     }
 
     /** Changes the data of a job: its run does where there is one. A recipe that can no longer be read is answered as a refusal. */

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.finetune.SubmittedExamples;
 import org.steelworks.ops.jobs.finetune.TuningRun;
@@ -70,7 +71,8 @@ class DataShowCommandTest {
         Path file = folder.resolve("recipe.yaml");
         Recipe read = RunRecipes.reader().read(file, Overrides.none());
         Path run = Files.createDirectory(folder.resolve("run"));
-        JsonNode submitted = SubmittedExamples.of(read).get(0);
+        JsonNode submitted =
+                ChildTasks.IN_PROCESS.run(new SubmittedExamples(read)).get(0);
 
         assertThat(List.of(
                         CliRun.of("data", "show", file).out(),

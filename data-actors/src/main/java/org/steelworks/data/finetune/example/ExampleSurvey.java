@@ -1,10 +1,12 @@
 package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.InputReport;
@@ -27,8 +29,13 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
         private static final long serialVersionUID = 1;
     }
 
-    /** Reads rows until the time is used up. Each path of the recipe gets an equal share of it. */
-    public static ExampleSurvey of(ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time) {
+    /**
+     * Reads rows until the time is used up. Each path of the recipe gets an equal share of it.
+     *
+     * @param opening is told each file before it is read
+     */
+    public static ExampleSurvey of(
+            ExamplesSpec spec, RunKind kind, AnswerKeyRule answers, Duration time, Consumer<Path> opening) {
         RowReader reader = new RowReader(spec, kind, answers);
         ExampleStream stream = new ExampleStream(spec, learn -> line -> outcome(reader, line), 1);
         ExampleTally tally = new ExampleTally();
@@ -38,7 +45,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
             sources.addAll(ExampleFiles.validation(spec));
             for (ExampleFiles files : sources) {
-                complete &= read(stream, files, tally, time.dividedBy(sources.size()), problem);
+                complete &= read(stream, files, tally, time.dividedBy(sources.size()), problem, opening);
             }
         } catch (IOException e) {
             return new ExampleSurvey(tally.counts().input(), tally.counts().rows(), false, 0, e.getMessage());
@@ -49,19 +56,28 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
 
     /** Returns false if the time ended first. */
     private static boolean read(
-            ExampleStream stream, ExampleFiles files, ExampleTally tally, Duration time, StringBuilder problem)
+            ExampleStream stream,
+            ExampleFiles files,
+            ExampleTally tally,
+            Duration time,
+            StringBuilder problem,
+            Consumer<Path> opening)
             throws IOException {
         long end = System.nanoTime() + time.toNanos();
         AtomicLong rows = new AtomicLong();
         try {
-            stream.forEach(files, tally, (file, outcome) -> {
-                if (outcome instanceof Outcome.SetAside row && problem.isEmpty()) {
-                    problem.append(SetAsideFile.place(file, row));
-                }
-                if (rows.incrementAndGet() >= LEAST_ROWS && System.nanoTime() - end > 0) {
-                    throw new TimeUp();
-                }
-            });
+            files.notes().forEach(tally::note);
+            for (Path path : files.paths()) {
+                opening.accept(path);
+                stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
+                    if (outcome instanceof Outcome.SetAside row && problem.isEmpty()) {
+                        problem.append(SetAsideFile.place(file, row));
+                    }
+                    if (rows.incrementAndGet() >= LEAST_ROWS && System.nanoTime() - end > 0) {
+                        throw new TimeUp();
+                    }
+                });
+            }
             return true;
         } catch (TimeUp e) {
             return false;

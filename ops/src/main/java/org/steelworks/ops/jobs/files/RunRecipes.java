@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.jobs.hub.Hub;
@@ -18,12 +21,25 @@ public final class RunRecipes {
 
     /** A reader of them. It blocks on the disk, and finds hub models only in the cache. */
     public static RecipeReader reader() {
-        return new RecipeReader(RunRecipes::modelConfig, StartingModel::defaultTemplate)
-                .withHub(Hub.cacheOnly(HubSettings.ofProcess()));
+        return reader(activity -> {});
+    }
+
+    /** @param activity is told which model is read next */
+    public static RecipeReader reader(Consumer<String> activity) {
+        Function<Path, ModelSpec> configs = path -> {
+            activity.accept("reading the model " + path);
+            return modelConfig(path);
+        };
+        Function<ModelSource, String> templates = model -> {
+            activity.accept("reading the tokenizer and chat template of "
+                    + (model.tokenizer() == null ? model.init() : model.tokenizer()));
+            return StartingModel.defaultTemplate(model);
+        };
+        return new RecipeReader(configs, templates).withHub(Hub.cacheOnly(HubSettings.ofProcess()));
     }
 
     /** @param file a configuration, or the folder of a model, checkpoint or run */
-    public static ModelSpec modelConfig(Path file) {
+    private static ModelSpec modelConfig(Path file) {
         try {
             if (Files.isDirectory(file)) {
                 try (ModelFolder model = ModelFolder.describe(file)) {

@@ -60,7 +60,7 @@ public record StartingModel(
      *
      * @param model without {@code init} where an earlier stage will pretrain it
      */
-    public static String defaultTemplate(ModelSource model) {
+    static String defaultTemplate(ModelSource model) {
         try {
             if (model.init() != null) {
                 StartingModel start = of(model);

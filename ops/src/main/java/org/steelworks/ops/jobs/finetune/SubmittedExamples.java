@@ -12,23 +12,38 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSurvey;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
 
 /** The files and fields of a submitted recipe, as the API reports them. Blocks on the disk. */
-public final class SubmittedExamples {
+public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNode>> {
     /** A submit must answer promptly. The job's log has the counts of all rows. */
     private static final Duration TIME = Duration.ofSeconds(2);
 
-    private SubmittedExamples() {}
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.REQUEST;
+    }
+
+    @Override
+    public String activity() {
+        return "reading the examples";
+    }
 
     /** One object for a fine-tuning recipe or for each such stage of a pipeline. */
-    public static List<JsonNode> of(Recipe recipe) {
+    @Override
+    public List<JsonNode> run(TaskProgress progress) {
         List<Recipe> stages = recipe.stages().isEmpty() ? List.of(recipe) : recipe.stages();
         List<JsonNode> reports = new ArrayList<>();
         for (int i = 0; i < stages.size(); i++) {
             RunSpec run = stages.get(i).spec();
             if (run.kind().tunes() && run.fork() == null) {
                 ObjectNode report = json(ExampleSurvey.of(
-                        run.examples(), run.kind(), RewardKeys.of(run.objective()), TIME.dividedBy(stages.size())));
+                        run.examples(),
+                        run.kind(),
+                        RewardKeys.of(run.objective()),
+                        TIME.dividedBy(stages.size()),
+                        file -> progress.activity("reading " + file)));
                 reports.add(recipe.stages().isEmpty() ? report : report.put("stage", i + 1));
             }
         }

@@ -3,7 +3,6 @@ package org.steelworks.ops.jobs.pipeline;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -27,15 +26,15 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.files.CleaningEvents;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
 
 /**
  * A job of kind {@code pipeline}: submits each stage as a job of its own when the one before has succeeded, and ends as its last
- * stage does. A stage is found by its folder, so a pipeline that is launched again needs to remember nothing. Reads recipes:
+ * stage does. A stage is found by its folder, so a pipeline that is launched again needs to remember nothing. Writes files:
  * spawn on the blocking dispatcher.
  */
 public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
@@ -49,11 +48,14 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     private record Look() implements Message {}
 
+    private record Resolved(String recipe, Throwable failure) implements Message {}
+
     /** @param answer null where none came in time */
     private record Answered(JobAnswer answer) implements Message {}
 
     private final RunRequest request;
     private final Clock clock;
+
     private final CleaningEvents events;
     private final Consumer<RunNews> news;
     private final PipelineStages stages;
@@ -101,6 +103,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         super(context);
         this.request = request;
         this.clock = clock;
+
         this.events = events;
         this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         this.stages = new PipelineStages(request.recipe(), request.dir());
@@ -114,6 +117,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         return newReceiveBuilder()
                 .onMessage(Asked.class, this::onAsked)
                 .onMessage(Look.class, this::onLook)
+                .onMessage(Resolved.class, this::onResolved)
                 .onMessage(Answered.class, this::onAnswered)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
@@ -244,13 +248,25 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private void submit() {
-        String text;
-        try {
-            text = stages.recipe(stage, List.of()).resolvedYaml();
-        } catch (RecipeException e) {
-            fail("stage " + place() + " cannot begin: " + e.getMessage());
-            return;
+        asking = true;
+        getContext()
+                .pipeToSelf(ChildTasks.of(getContext().getSystem()).start(new StageText(stages, stage)), Resolved::new);
+    }
+
+    private Behavior<Message> onResolved(Resolved resolved) {
+        asking = false;
+        if (ended || stopping) {
+            return this;
         }
+        if (resolved.failure() == null) {
+            submit(resolved.recipe());
+        } else {
+            fail("stage " + place() + " cannot begin: " + Futures.message(Futures.cause(resolved.failure())));
+        }
+        return this;
+    }
+
+    private void submit(String text) {
         String name = (own == null ? request.job().value() : own.name()) + " " + stages.name(stage);
         int priority = own == null ? 0 : own.priority();
         ask(replyTo -> new JobScheduler.Submit(

@@ -7,8 +7,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.jobs.upload.UploadSettings;
 import org.steelworks.ops.jobs.upload.UploadStore;
@@ -20,8 +23,10 @@ public final class Access {
 
     private final AccessSettings settings;
     private final HubSettings hub;
+    private final ChildTasks tasks;
 
-    public Access(AccessSettings settings, HubSettings hub) {
+    public Access(AccessSettings settings, HubSettings hub, ChildTasks tasks) {
+        this.tasks = tasks;
         this.settings = settings;
         this.hub = hub;
     }
@@ -32,10 +37,9 @@ public final class Access {
      * @param jobs all jobs of the cluster
      */
     public TokenAccess of(JobOwner token, List<JobView> jobs) {
-        List<Path> anchors = new ArrayList<>(settings.writeRoots());
-        anchors.add(settings.jobsDir());
-        Set<Path> own = jobFolders(jobs.stream().filter(token::owns), anchors);
-        Set<Path> others = jobFolders(jobs.stream().filter(job -> !token.owns(job)), anchors);
+        Set<Path> own = jobFolders(jobs.stream().filter(token::owns).map(JobView::dir));
+        Set<Path> others =
+                jobFolders(jobs.stream().filter(job -> !token.owns(job)).map(JobView::dir));
         Set<Path> readable = readableFolders(token, own);
         Set<Path> writable = withTargets(settings.writeRoots());
         writable.addAll(own);
@@ -44,7 +48,16 @@ public final class Access {
                 settings,
                 hub,
                 new ReadAccess(token.name(), new PathRule(readable, closed(settings.readRoots()))),
-                new WriteAccess(token.name(), new PathRule(writable, closed(List.of())), own, others));
+                new WriteAccess(token.name(), new PathRule(writable, closed(List.of())), own, others),
+                tasks);
+    }
+
+    /** The task that fails unless a stored job's recipe leads only to the inputs that it was accepted with. Blocks on the disk. */
+    public ChildTask<JobInputs> startCheck(String recipe, Path dir, JobOwner owner, JobInputs inputs) {
+        JobInputs listed = inputs.with(dir);
+        PathRule links =
+                new PathRule(readableFolders(owner, jobFolders(listed.reads().stream())), closed(settings.readRoots()));
+        return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
     }
 
     /** Everything that a token may read in place. */
@@ -77,8 +90,10 @@ public final class Access {
     }
 
     /** Only the links above an anchor are resolved: replacing a job's folder by a link must not open the link's target. */
-    private static Set<Path> jobFolders(Stream<JobView> jobs, List<Path> anchors) {
-        List<Path> written = jobs.map(job -> Path.of(job.dir())).toList();
+    private Set<Path> jobFolders(Stream<String> paths) {
+        List<Path> anchors = new ArrayList<>(settings.writeRoots());
+        anchors.add(settings.jobsDir());
+        List<Path> written = paths.map(Path::of).toList();
         Set<Path> folders = new HashSet<>(written);
         for (Path anchor : anchors) {
             Path target = Links.resolve(anchor).orElse(anchor);

@@ -2,13 +2,14 @@ package org.steelworks.ops.node.access;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import java.nio.file.InvalidPathException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
@@ -23,9 +24,19 @@ public final class TokenAccess {
     private final HubSettings hub;
     private final ReadAccess reads;
     private final WriteAccess writes;
+    /** Not copied to the child process. */
+    private final transient ChildTasks tasks;
+
     private final Set<HubName> publicModels = new HashSet<>();
 
-    TokenAccess(String token, AccessSettings settings, HubSettings hub, ReadAccess reads, WriteAccess writes) {
+    TokenAccess(
+            String token,
+            AccessSettings settings,
+            HubSettings hub,
+            ReadAccess reads,
+            WriteAccess writes,
+            ChildTasks tasks) {
+        this.tasks = tasks;
         this.token = token;
         this.settings = settings;
         this.hub = hub;
@@ -44,7 +55,7 @@ public final class TokenAccess {
 
     /** The text of a recipe file, if the token may read it and it is a recipe. */
     public String recipeText(Path file) {
-        return new RecipeAccess(this, null).text(file);
+        return check(null, new AccessTask.OfFile(file));
     }
 
     /**
@@ -53,22 +64,31 @@ public final class TokenAccess {
      * @param name what messages call the recipe
      * @param folder against which relative paths are resolved
      * @param dir the job's folder, absolute and normalized; null if the scheduler will choose it
-     * @return the folder to submit the recipe with
      */
-    public Path requireRecipe(String text, String name, Path folder, Path dir) {
+    public AllowedRecipe requireRecipe(String text, String name, Path folder, Path dir) {
         if (dir != null) {
             writes.requireJobFolder(dir);
         }
-        return new RecipeAccess(this, dir).require(text, name, folder);
+        return check(dir, new AccessTask.OfRecipe(text, name, folder));
     }
 
     /** Checks everything that a replay of a run reads. */
     public void requireRun(String key, Path run) {
+        check(null, new AccessTask.OfRun(key, run));
+    }
+
+    private <T> T check(Path dir, AccessTask.Check<T> check) {
+        AccessTask.Result<T> result;
         try {
-            new RecipeAccess(this, null).recordedRun(key, run, false);
-        } catch (InvalidPathException e) {
-            throw new AccessRefused(Kind.INVALID, "a path is not valid: " + e.getReason(), "Correct the path");
+            result = tasks.run(new AccessTask<>(this, hub, dir, check));
+        } catch (IOException e) {
+            throw new AccessRefused(Kind.INVALID, e.getMessage(), "Nothing was changed");
         }
+        result.hubModels().forEach(model -> requireHubModel(model.key(), model.name()));
+        if (result.refusal() != null) {
+            throw result.refusal();
+        }
+        return result.value();
     }
 
     void requireProgram(RecipeUse.Program program) {
@@ -100,12 +120,5 @@ public final class TokenAccess {
                     "Check the name, or ask an administrator to download the model and add " + name.repository()
                             + " to " + AccessSettings.HUB_MODELS);
         }
-    }
-
-    /** Checks a model folder that a run recorded. It may be a snapshot in the hub cache. */
-    void requireRecordedModel(String key, Path folder) {
-        HubName.ofSnapshot(folder)
-                .filter(name -> Hub.cacheOnly(hub).folder(name).equals(folder))
-                .ifPresentOrElse(name -> requireHubModel(key, name), () -> reads.require(key, folder));
     }
 }

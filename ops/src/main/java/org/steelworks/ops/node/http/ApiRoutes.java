@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobScheduler;
@@ -60,8 +61,10 @@ public final class ApiRoutes {
         this.meters = meters;
         JobClient jobs = new JobClient(scheduler, system, state);
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
-        Confinement confinement = new Confinement(access, jobs, blocking);
-        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, blocking);
+        // requests that wait for a child process must not occupy the dispatcher of the job scheduler
+        Executor waiting = work -> Daemons.start("steel-request", work);
+        Confinement confinement = new Confinement(access, jobs, waiting);
+        SubmitRoute submit = new SubmitRoute(jobs, nodeDir, check, confinement, waiting);
         endpoints.addAll(new JobRoutes(jobs, submit, confinement, blocking).endpoints());
         this.history = new HistoryRoutes(jobs, submit, confinement, blocking);
         endpoints.addAll(history.endpoints());

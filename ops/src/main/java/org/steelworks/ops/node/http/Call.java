@@ -1,11 +1,14 @@
 package org.steelworks.ops.node.http;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.headers.Cookie;
 import org.apache.pekko.http.javadsl.model.headers.HttpCookiePair;
+import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.steelworks.core.id.JobId;
 
 /**
@@ -71,5 +74,11 @@ public record Call(
     private static ProblemException malformed(String name, String text, long min, long max) {
         return ErrorCode.MALFORMED.exception(
                 "the query parameter " + name + " is '" + text + "'", "Give a whole number from " + min + " to " + max);
+    }
+
+    /** Replaces the server's limit on the time until the response. */
+    void allow(Duration time) {
+        request.getHeader(TimeoutAccess.class).ifPresent(limit -> limit.timeoutAccess()
+                .updateTimeout(scala.concurrent.duration.Duration.create(time.toSeconds(), TimeUnit.SECONDS)));
     }
 }

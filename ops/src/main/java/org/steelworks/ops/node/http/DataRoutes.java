@@ -11,9 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 
@@ -55,7 +53,7 @@ final class DataRoutes {
                     "Send {\"paths\": [\"/absolute/path/of/shards\"]}");
         }
         String set = body.text("set");
-        awaitReading(call);
+        call.allow(READING);
         return confinement
                 .check(call, () -> paths, access -> {
                     paths.forEach(path -> access.reads().require("paths", Path.of(path)));
@@ -90,7 +88,7 @@ final class DataRoutes {
         if (weights.isEmpty()) {
             throw JsonBody.malformed("the field weights is missing, empty or not an object", WEIGHTS);
         }
-        awaitReading(call);
+        call.allow(READING);
         return changes.answer(call, "mixture", () -> jobs.ask(
                         replyTo -> new JobScheduler.MixData(call.job(), weights, replyTo), READING)
                 .thenApply(answer -> {
@@ -100,11 +98,5 @@ final class DataRoutes {
                     mixed.weights().forEach(told.putArray("weights")::add);
                     return told;
                 }));
-    }
-
-    /** The answer may take as long as shards take to be read. */
-    private static void awaitReading(Call call) {
-        call.request().getHeader(TimeoutAccess.class).ifPresent(limit -> limit.timeoutAccess()
-                .updateTimeout(scala.concurrent.duration.Duration.create(READING.toSeconds(), TimeUnit.SECONDS)));
     }
 }

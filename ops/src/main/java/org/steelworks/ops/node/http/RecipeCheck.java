@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -33,6 +34,7 @@ public interface RecipeCheck {
      * @param name what messages call it
      * @param folder against which relative paths are resolved
      * @param confined whether the node's hub token must not be used
+     * @throws IOException if a file exceeds a limit of the process that reads it
      */
-    Found look(String recipe, String name, Path folder, boolean confined);
+    Found look(String recipe, String name, Path folder, boolean confined) throws IOException;
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -13,11 +14,13 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.node.access.AllowedRecipe;
 
 /**
  * Makes jobs of recipes whose files are there, and that the caller's token may use.
@@ -26,6 +29,8 @@ import org.steelworks.core.recipe.RecipeReader;
  */
 record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement confinement, Executor blocking) {
     private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
+    /** A submit may wait for several child processes. Clients wait for 60 s. */
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(55);
 
     /** A submit as its caller sent it, with the text of its recipe. */
     record Request(
@@ -37,8 +42,22 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
             String name,
             int priority,
             JobOwner owner) {
-        JobScheduler.Submit submit(Path base, ActorRef<JobAnswer> replyTo) {
-            return new JobScheduler.Submit(key, text, called, base.toString(), dir, name, priority, owner, replyTo);
+        AllowedRecipe unlimited() {
+            return new AllowedRecipe(folder, null);
+        }
+
+        JobScheduler.Submit submit(AllowedRecipe allowed, ActorRef<JobAnswer> replyTo) {
+            return new JobScheduler.Submit(
+                    key,
+                    text,
+                    called,
+                    allowed.folder().toString(),
+                    dir,
+                    name,
+                    priority,
+                    owner,
+                    allowed.inputs(),
+                    replyTo);
         }
     }
 
@@ -68,7 +87,8 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
 
     /** A repeated submit gives its job even if its files have gone since, or the token may no longer read them. */
     CompletionStage<HttpResponse> submit(Call call, Request request) {
-        return jobs.recall(request.key(), replyTo -> request.submit(request.folder(), replyTo))
+        call.allow(ANSWER_WITHIN);
+        return jobs.recall(request.key(), replyTo -> request.submit(request.unlimited(), replyTo))
                 .thenCompose(earlier -> {
                     if (earlier.orElse(null) instanceof JobAnswer.Accepted same) {
                         return CompletableFuture.completedFuture(
@@ -81,13 +101,13 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
                                                 .exception()
                                         : new CompletionException(Futures.cause(refusal));
                             })
-                            .thenComposeAsync(base -> send(request, base, earlier.isPresent()), blocking);
+                            .thenComposeAsync(allowed -> send(request, allowed, earlier.isPresent()), blocking);
                 });
     }
 
-    /** Nothing that the recipe names is opened before this has succeeded. It gives the folder of relative paths. */
-    private CompletionStage<Path> authorized(Call call, Request request) {
-        return confinement.check(call, request::folder, access -> {
+    /** Nothing that the recipe names is opened before this has succeeded. */
+    private CompletionStage<AllowedRecipe> authorized(Call call, Request request) {
+        return confinement.check(call, request::unlimited, access -> {
             confinement.requirePriority(call, request.priority());
             return access.requireRecipe(request.text(), request.called(), request.folder(), jobFolder(request.dir()));
         });
@@ -106,14 +126,30 @@ record SubmitRoute(JobClient jobs, Path nodeDir, RecipeCheck check, Confinement 
     }
 
     /** @param knownKey whether a job has the key; the scheduler then compares the resolved recipes and makes no job */
-    private CompletionStage<HttpResponse> send(Request request, Path base, boolean knownKey) {
-        RecipeCheck.Found found = check.look(
-                request.text(), request.called(), base, request.owner().confined());
+    private CompletionStage<HttpResponse> send(Request request, AllowedRecipe allowed, boolean knownKey) {
+        RecipeCheck.Found found = look(request, allowed.folder());
         if (!found.missing().isEmpty() && !knownKey) {
             throw ErrorCode.FILES_MISSING.exception(String.join("\n", found.missing()), "Nothing was submitted");
         }
-        return jobs.ask(replyTo -> request.submit(base, replyTo))
+        return jobs.ask(replyTo -> request.submit(allowed, replyTo))
                 .thenApply(answer -> accepted((JobAnswer.Accepted) answer, found));
+    }
+
+    private RecipeCheck.Found look(Request request, Path folder) {
+        try {
+            return check.look(
+                    request.text(), request.called(), folder, request.owner().confined());
+        } catch (IOException e) {
+            throw invalid(Futures.message(e));
+        } catch (RuntimeException e) {
+            LoggerFactory.getLogger(SubmitRoute.class).warn("{} cannot be read", request.called(), e);
+            throw invalid(request.called() + " cannot be read: " + Futures.message(e));
+        }
+    }
+
+    private static ProblemException invalid(String why) {
+        return Problem.of(new JobAnswer.Refused(JobAnswer.Cause.INVALID_RECIPE, why, "Nothing was submitted"))
+                .exception();
     }
 
     private static HttpResponse accepted(JobAnswer.Accepted accepted, RecipeCheck.Found found) {

@@ -65,8 +65,16 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
         return Behaviors.intercept(() -> new HubLookups(settings, limit), scheduler);
     }
 
+    /** Looks up the models, and returns whether their configurations reached the cache in time. Blocks. */
+    static boolean cached(List<HubUse> uses, HubSettings settings) {
+        return within(ANSWER_WITHIN, () -> refusal(new Hub(settings, HubProgress.NONE), uses)
+                        .isEmpty())
+                .join()
+                .orElse(false);
+    }
+
     /** The result of work that asks the hub, or an empty one once the limit has passed. */
-    static <T> CompletableFuture<Optional<T>> within(Duration limit, Supplier<T> work) {
+    private static <T> CompletableFuture<Optional<T>> within(Duration limit, Supplier<T> work) {
         return CompletableFuture.supplyAsync(() -> Optional.of(work.get()), THREADS)
                 .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -14,17 +14,8 @@ import org.apache.pekko.stream.Materializer;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.core.recipe.Overrides;
-import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.recipe.RecipeException;
-import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.download.DownloadHost;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.SubmittedExamples;
-import org.steelworks.ops.jobs.hub.Hub;
-import org.steelworks.ops.jobs.hub.HubProgress;
-import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.jobs.standby.UploadPeers;
 import org.steelworks.ops.jobs.upload.UploadCopies;
 import org.steelworks.ops.jobs.upload.UploadSettings;
@@ -32,7 +23,6 @@ import org.steelworks.ops.jobs.upload.UploadStore;
 import org.steelworks.ops.jobs.upload.UploadUsers;
 import org.steelworks.ops.jobs.upload.Uploads;
 import org.steelworks.ops.node.access.Access;
-import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.dashboard.Dashboard;
 import org.steelworks.ops.node.http.ApiRoutes;
 import org.steelworks.ops.node.http.AuditLog;
@@ -40,7 +30,6 @@ import org.steelworks.ops.node.http.DownloadRoute;
 import org.steelworks.ops.node.http.Endpoint;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.HttpSettings;
-import org.steelworks.ops.node.http.RecipeCheck;
 import org.steelworks.ops.node.http.Router;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.Tokens;
@@ -74,17 +63,17 @@ final class NodeApi {
             Config config,
             NodeSettings settings,
             Tokens tokens,
+            Access access,
             ClusterStateSource state,
             ActorRef<JobScheduler.Command> scheduler,
             Meters meters) {
         List<HttpSettings> servers;
-        Access access;
+
         UploadStore store;
         try {
             servers = servers(config);
             store = new UploadStore(UploadSettings.from(config, settings.jobs().dir()), Clock.systemUTC());
-            access = new Access(
-                    AccessSettings.from(config, settings.dir(), settings.jobs().dir()), HubSettings.ofProcess());
+
         } catch (IllegalArgumentException | ConfigException e) {
             return CompletableFuture.failedFuture(new NodeFailure(e.getMessage(), e));
         }
@@ -103,7 +92,7 @@ final class NodeApi {
                 curves,
                 settings.dir(),
                 tokens,
-                recipeCheck(config, settings),
+                SubmitCheck.of(ChildTasks.of(system), config, settings),
                 access,
                 uploads);
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());
@@ -144,34 +133,5 @@ final class NodeApi {
             }
             return server;
         });
-    }
-
-    /** Looks for what a recipe names where this node would look for it. */
-    private static RecipeCheck recipeCheck(Config config, NodeSettings settings) {
-        ShardCopies copies = NodeFeed.copies(config);
-        boolean others = NodeFeed.joinable(settings);
-        MissingFilesRule rule = new MissingFilesRule(
-                settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
-        HubSettings hub = HubSettings.ofProcess();
-        RecipeCheck.Found nothing = new RecipeCheck.Found(List.of(), List.of());
-        RecipeCheck check = (text, name, folder, confined) -> {
-            RecipeReader recipes =
-                    RunRecipes.reader().withHub(new Hub(confined ? hub.anonymous() : hub, HubProgress.NONE));
-            try {
-                Recipe recipe = recipes.read(text, name, folder, Overrides.none());
-                RecipeCheck.Found found = rule.decide(RecipeFiles.missing(recipe, copies::here));
-                return found.missing().isEmpty()
-                        ? new RecipeCheck.Found(List.of(), found.unchecked(), SubmittedExamples.of(recipe))
-                        : found;
-            } catch (RecipeException e) {
-                return nothing;
-            }
-        };
-        return (text, name, folder, confined) ->
-                RunRecipes.reader().hubNames(text, name, folder).isEmpty()
-                        ? check.look(text, name, folder, confined)
-                        : HubLookups.within(HubLookups.ANSWER_WITHIN, () -> check.look(text, name, folder, confined))
-                                .join()
-                                .orElse(nothing);
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.wiring;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ import org.steelworks.core.node.MembershipWatcher;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.data.feed.RunFeeder;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.files.Copies;
 import org.steelworks.ops.jobs.files.RunFiles;
@@ -32,6 +34,8 @@ import org.steelworks.ops.jobs.standby.Standby;
 import org.steelworks.ops.jobs.standby.StandbyBook;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
 import org.steelworks.ops.jobs.version.ProductVersion;
+import org.steelworks.ops.node.access.Access;
+import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.metrics.JobMeters;
 import org.steelworks.ops.node.metrics.LetterCounter;
@@ -75,6 +79,16 @@ record NodeGuardian(
     }
 
     private void start(ActorContext<Void> context, int incarnation) {
+        Access access;
+        try {
+            access = new Access(
+                    AccessSettings.from(config, settings.dir(), settings.jobs().dir()),
+                    HubSettings.ofProcess(),
+                    ChildTasks.of(context.getSystem()));
+        } catch (IllegalArgumentException | ConfigException e) {
+            ready.completeExceptionally(new NodeFailure(e.getMessage(), e));
+            return;
+        }
         ActorSystem<Void> system = context.getSystem();
         Clock clock = Clock.systemUTC();
         Meters meters = new Meters();
@@ -136,7 +150,7 @@ record NodeGuardian(
                 JobScheduler.create(
                         settings.jobs(),
                         RunRecipes.reader(),
-                        new RunDirector(surroundings),
+                        new RunDirector(surroundings, access, ChildTasks.of(system)),
                         clock,
                         // jobs of this process's own life go on when its scheduler starts again
                         () -> holdsJobs.getAndSet(false),
@@ -154,7 +168,7 @@ record NodeGuardian(
         }
         countWorkers(context, scheduler);
         var unused = NodeApi.serve(
-                        system, config, settings, tokens, StatusBoard.source(board, system), scheduler, meters)
+                        system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
                         newest.set(new LocalNode.Started(scheduler, workers, servers));

@@ -1,21 +1,31 @@
 package org.steelworks.ops.node.wiring;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import org.apache.pekko.actor.typed.Behavior;
 import org.steelworks.core.job.DataRequest;
 import org.steelworks.core.job.DownloadRequest;
+import org.steelworks.core.job.JobInputs;
+import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.data.StoppedRunData;
 import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.VerifyJob;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.ReadRecipe;
 import org.steelworks.ops.jobs.pipeline.PipelineJob;
 import org.steelworks.ops.jobs.prepare.CleaningJob;
 import org.steelworks.ops.jobs.train.TrainingLauncher;
+import org.steelworks.ops.node.access.Access;
 
 /** Which behaviour a recipe's kind starts. */
-record RunDirector(TrainingLauncher.Surroundings surroundings) implements RunLauncher {
+record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, ChildTasks tasks) implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
@@ -26,6 +36,16 @@ record RunDirector(TrainingLauncher.Surroundings surroundings) implements RunLau
             case PIPELINE -> PipelineJob.launch(request, surroundings.watcher(), surroundings.clock());
             case PREPARE -> CleaningJob.launch(request, surroundings.watcher(), surroundings.clock());
         };
+    }
+
+    @Override
+    public void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) throws IOException {
+        tasks.run(access.startCheck(recipe, dir, owner, inputs));
+    }
+
+    @Override
+    public Recipe read(RecipeSource source, RecipeReader recipes) throws IOException {
+        return tasks.run(new ReadRecipe(source));
     }
 
     @Override

@@ -21,6 +21,7 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubProgress;
 import org.steelworks.ops.jobs.hub.HubSettings;
@@ -118,7 +119,7 @@ class HubAccessTest {
                 folder.resolve("node/jobs"));
         String recipe =
                 "{kind: sft, model: {init: " + model + "}, data: {train: [{path: rows}]}, train: {global_batch: 8}}";
-        new Access(access, hub)
+        new Access(access, hub, ChildTasks.IN_PROCESS)
                 .of(new JobOwner("ada", 0, 0, "1", true), List.of())
                 .requireRecipe(recipe, "recipe", folder, null);
     }

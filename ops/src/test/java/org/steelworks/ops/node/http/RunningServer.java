@@ -42,6 +42,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.download.DownloadHost;
 import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.jobs.upload.UploadCopies;
@@ -147,7 +148,7 @@ public final class RunningServer implements AutoCloseable {
                 folder,
                 tokens,
                 (recipe, name, at, confined) -> found,
-                new Access(AccessSettings.from(root, folder, jobs.dir()), hub),
+                new Access(AccessSettings.from(root, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
                 uploads);
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, api.history(), tokens, false);

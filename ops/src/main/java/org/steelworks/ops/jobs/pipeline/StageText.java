@@ -1,0 +1,23 @@
+package org.steelworks.ops.jobs.pipeline;
+
+import java.util.List;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+
+/** Resolves the recipe of a stage, which reads the model of the stage before. */
+record StageText(PipelineStages stages, int stage) implements ChildTask<String> {
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.REQUEST;
+    }
+
+    @Override
+    public String activity() {
+        return "reading the model of stage " + stages.name(stage);
+    }
+
+    @Override
+    public String run(TaskProgress progress) {
+        return stages.recipe(stage, List.of()).resolvedYaml();
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.ops.node.access;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.Input;
+
+/**
+ * One check of a token's access, in a child process. The hub is asked afterwards by the node, so that a slow hub occupies no child.
+ *
+ * @param dir the job's folder, or null
+ */
+record AccessTask<T>(TokenAccess access, HubSettings hub, Path dir, Check<T> check)
+        implements ChildTask<AccessTask.Result<T>> {
+    sealed interface Check<T> {
+        T with(RecipeAccess access);
+    }
+
+    record OfFile(Path file) implements Check<String> {
+        @Override
+        public String with(RecipeAccess access) {
+            return access.text(file);
+        }
+    }
+
+    record OfRecipe(String text, String name, Path folder) implements Check<AllowedRecipe> {
+        @Override
+        public AllowedRecipe with(RecipeAccess access) {
+            return access.recipe(text, name, folder);
+        }
+    }
+
+    record OfRun(String key, Path run) implements Check<Path> {
+        @Override
+        public Path with(RecipeAccess access) {
+            return access.run(key, run);
+        }
+    }
+
+    /** @param refusal null if all inputs other than the hub models have passed */
+    record Result<T>(T value, List<Input.HubModel> hubModels, AccessRefused refusal) {}
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.REQUEST;
+    }
+
+    @Override
+    public String activity() {
+        return "checking the recipe";
+    }
+
+    @Override
+    public Result<T> run(TaskProgress progress) {
+        RecipeAccess recipe = new RecipeAccess(access, hub, dir, progress);
+        try {
+            return new Result<>(check.with(recipe), recipe.hubModels(), null);
+        } catch (AccessRefused e) {
+            return new Result<>(null, recipe.hubModels(), e);
+        }
+    }
+}

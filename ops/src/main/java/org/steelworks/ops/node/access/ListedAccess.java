@@ -1,0 +1,58 @@
+package org.steelworks.ops.node.access;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.core.job.JobInputs;
+import org.steelworks.ops.jobs.inputs.Input;
+import org.steelworks.ops.jobs.inputs.InputCheck;
+
+/**
+ * Judges the inputs of a job that starts by the list that it was accepted with.
+ *
+ * @param listed includes the job's own folder
+ * @param links where the links in listed paths may lead
+ */
+record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
+    @Override
+    public void require(Input input) {
+        if (input instanceof Input.Read read) {
+            require(input, read.path(), isInside(listed.reads(), read.path()));
+            links.require(read.key(), read.path());
+        } else if (input instanceof Input.HubModel model) {
+            require(
+                    input,
+                    model.name(),
+                    listed.hubModels().contains(model.name().repository()));
+        } else if (input instanceof Input.Output output) {
+            require(input, output.path(), isInside(listed.writes(), output.path()));
+        } else if (input instanceof Input.RunOutput output) {
+            require(input, output.run(), isInside(listed.writes(), output.run()));
+        } else {
+            List<String> command = ((Input.Program) input).command().resolved();
+            require(input, command, listed.programs().contains(command));
+        }
+    }
+
+    private static void require(Input input, Object name, boolean isListed) {
+        if (!isListed) {
+            throw new AccessRefused(
+                    AccessRefused.Kind.FORBIDDEN,
+                    input.key() + ": a file has changed since the submit and now leads to " + name
+                            + ", which is not among the job's checked inputs",
+                    "Restore the file and resume the job, or submit the recipe again");
+        }
+    }
+
+    private static boolean isInside(List<String> folders, Path path) {
+        return folders.stream().anyMatch(path.normalize()::startsWith);
+    }
+
+    @Override
+    public boolean mayProbe(Path path) {
+        return true;
+    }
+
+    /** The job reports a missing file if it still needs it. */
+    @Override
+    public void missing(String key, Path path) {}
+}

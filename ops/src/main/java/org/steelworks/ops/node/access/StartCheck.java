@@ -1,0 +1,33 @@
+package org.steelworks.ops.node.access;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.steelworks.core.job.JobInputs;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.InputResolver;
+
+/** Resolves the recipe of a job that starts, and throws an {@link IOException} if it leads to an input that is not listed. */
+record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub) implements ChildTask<JobInputs> {
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.REQUEST;
+    }
+
+    @Override
+    public String activity() {
+        return "checking the job's inputs";
+    }
+
+    @Override
+    public JobInputs run(TaskProgress progress) throws IOException {
+        try {
+            return RecipeAccess.refusing(
+                    () -> new InputResolver(listed, hub, progress).resolve(recipe, RunFolder.RECIPE, dir));
+        } catch (AccessRefused e) {
+            throw new IOException(e.getMessage() + ". " + e.hint(), e);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package org.steelworks.ops.node.wiring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.typesafe.config.Config;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.hub.HubUse;
+import org.steelworks.core.job.RecipeSource;
+import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskListener;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.SubmittedExamples;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.ReadRecipe;
+import org.steelworks.ops.node.http.RecipeCheck;
+
+/** Looks for what a submitted recipe names where this node would look for it. Only child processes open the files. */
+record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, HubSettings hub)
+        implements RecipeCheck {
+    /** The survey is only a report, so a submit continues without one that takes longer. */
+    private static final Duration SURVEY_WITHIN = Duration.ofSeconds(10);
+
+    private static final RecipeCheck.Found NOTHING = new RecipeCheck.Found(List.of(), List.of());
+    private static final Logger LOG = LoggerFactory.getLogger(SubmitCheck.class);
+
+    static SubmitCheck of(ChildTasks tasks, Config config, NodeSettings settings) {
+        boolean others = NodeFeed.joinable(settings);
+        MissingFilesRule rule = new MissingFilesRule(
+                settings.name(), others, others && config.getInt("steel.cluster.control-nodes") > 1);
+        return new SubmitCheck(tasks, NodeFeed.copies(config), rule, HubSettings.ofProcess());
+    }
+
+    @Override
+    public RecipeCheck.Found look(String text, String name, Path folder, boolean confined) throws IOException {
+        List<HubUse> models = RunRecipes.reader().hubNames(text, name, folder);
+        if (!models.isEmpty() && !HubLookups.cached(models, confined ? hub.anonymous() : hub)) {
+            return NOTHING;
+        }
+        Recipe recipe;
+        try {
+            recipe = tasks.run(new ReadRecipe(new RecipeSource(text, name, folder.toString(), List.of())));
+        } catch (RecipeException e) {
+            return NOTHING;
+        }
+        RecipeCheck.Found found = rule.decide(RecipeFiles.missing(recipe, copies::here));
+        return found.missing().isEmpty() ? new RecipeCheck.Found(List.of(), found.unchecked(), survey(recipe)) : found;
+    }
+
+    private List<JsonNode> survey(Recipe recipe) throws IOException {
+        long end = System.nanoTime() + SURVEY_WITHIN.toNanos();
+        try {
+            return tasks.run(new SubmittedExamples(recipe), new TaskListener() {
+                @Override
+                public boolean cancelled() {
+                    return System.nanoTime() - end > 0;
+                }
+            });
+        } catch (CancellationException e) {
+            LOG.info(
+                    "A submit has no report of its examples, which were not read within {} s",
+                    SURVEY_WITHIN.toSeconds());
+            return List.of();
+        }
+    }
+}
