@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -40,6 +41,10 @@ record EvalAbout(String identity, Map<String, String> device, Map<String, Long> 
     }
 
     static EvalAbout read(String json) throws JsonProcessingException {
-        return JSON.readValue(json, EvalAbout.class);
+        EvalAbout about = JSON.readValue(json, EvalAbout.class);
+        if (about == null || about.identity == null || about.device == null) {
+            throw new JsonMappingException(null, "the fields identity and device are required");
+        }
+        return about;
     }
 }

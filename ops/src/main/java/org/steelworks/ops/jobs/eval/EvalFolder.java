@@ -1,8 +1,14 @@
 package org.steelworks.ops.jobs.eval;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -135,13 +141,19 @@ final class EvalFolder {
         return dir.resolve(EvalScores.FOLDER);
     }
 
-    /** What the first process said; empty before there was one. */
-    Optional<EvalAbout> about() {
+    /** The model and fingerprint that the first process reported; empty before there was one. */
+    Optional<EvalAbout> about() throws IOException {
         Path file = dir.resolve(ABOUT);
         try {
-            return Files.exists(file) ? Optional.of(EvalAbout.read(Files.readString(file))) : Optional.empty();
-        } catch (IOException e) {
+            return Optional.of(EvalAbout.read(Files.readString(file)));
+        } catch (NoSuchFileException e) {
             return Optional.empty();
+        } catch (IOException e) {
+            String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.toString();
+            throw new IOException(
+                    file + " cannot be read (" + why + "), so the fingerprint of the finished samples is unknown."
+                            + " Without a copy of that file, submit the evaluation again",
+                    e);
         }
     }
 
@@ -160,7 +172,7 @@ final class EvalFolder {
     /** Writes a file whole or not at all. */
     static void write(Path file, String text) throws IOException {
         Path part = file.resolveSibling(file.getFileName() + ".part");
-        Files.writeString(part, text);
+        Files.writeString(part, text, CREATE, TRUNCATE_EXISTING, SYNC);
         Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

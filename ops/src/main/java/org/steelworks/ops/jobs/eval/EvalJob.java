@@ -112,9 +112,10 @@ public final class EvalJob extends ProcessPoolJob {
             return;
         }
         folder = turns.folder();
+        Optional<EvalAbout> recorded = folder.about();
         hire(folder::recipe);
-        if (folder.about().isPresent()) {
-            begin(folder.about().get());
+        if (recorded.isPresent()) {
+            begin(recorded.get());
         }
     }
 

@@ -24,7 +24,6 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.core.io.RecentMap;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
@@ -46,7 +45,6 @@ import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.node.http.Router;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.Tokens;
-import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.RunEvent;
@@ -63,8 +61,6 @@ public final class Dashboard {
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
                     + " connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    private static final int KEPT_CLEANINGS = 20;
-
     private final ClusterStateSource state;
     private final RunCurves curves;
     private final HistoryRoutes history;
@@ -73,7 +69,7 @@ public final class Dashboard {
     private final boolean tls;
     private final Executor blocking;
     private final Comparisons comparisons = new Comparisons();
-    private final Map<String, OperatorCounts> operators = new RecentMap<>(KEPT_CLEANINGS);
+    private final OperatorTables operators = new OperatorTables();
 
     /**
      * The pages of a node.
@@ -207,7 +203,7 @@ public final class Dashboard {
                         snapshot,
                         curves.points(job),
                         events,
-                        operators(job),
+                        job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
                         scoreCurves(job),
                         asked,
                         completions(job, AnswersSection.Wish.of(call.query())),
@@ -295,22 +291,6 @@ public final class Dashboard {
         } catch (IOException e) {
             LOG.warn("A file of job {} is not shown on its page: {}", job.id(), e.toString());
             return otherwise;
-        }
-    }
-
-    /** Of a cleaning; what is being written or removed just now is there the next time. */
-    private List<OperatorCounts.Count> operators(JobView job) {
-        if (job.trains()) {
-            return List.of();
-        }
-        synchronized (operators) {
-            try {
-                return operators
-                        .computeIfAbsent(job.id().value(), id -> new OperatorCounts(Path.of(job.dir())))
-                        .now();
-            } catch (IOException e) {
-                return List.of();
-            }
         }
     }
 

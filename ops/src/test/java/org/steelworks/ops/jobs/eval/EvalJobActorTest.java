@@ -21,6 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.RunCommand;
@@ -179,6 +181,19 @@ class EvalJobActorTest {
 
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(24);
         assertThat(ScoresFile.read(run)).extracting(Score::step).containsExactly(1L, 2L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "null", "{\"identity\": \"ab", "{\"samples\": {}}"})
+    void shouldFailOnADamagedFingerprintInsteadOfAdoptingAnother(String damaged) throws IOException {
+        Path file = Files.createDirectories(temp.resolve("job")).resolve("evaluation.json");
+        Files.writeString(file, damaged);
+
+        launch("model", true, 2);
+
+        assertThat(await(RunUpdate.Failed.class).reason())
+                .contains(file + " cannot be read", "submit the evaluation again");
+        assertThat(file).hasContent(damaged);
     }
 
     @Test
