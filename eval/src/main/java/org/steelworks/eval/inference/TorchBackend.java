@@ -15,9 +15,9 @@ import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.TorchDecoder;
-import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.EvaluationKernels;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SteelDecoder;
@@ -75,7 +75,7 @@ record TorchBackend(FlatVectors weights, KernelLibrary library, SteelDecoder net
 
     @Override
     public Map<String, String> facts() {
-        return DeviceFacts.items(library);
+        return EvaluationKernels.fingerprint(library, network.table().spec());
     }
 
     @Override

@@ -1,0 +1,64 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.source.KernelResults;
+import org.steelworks.gpu.kernel.source.KernelSource;
+import org.steelworks.gpu.tensor.Placement;
+
+/** The kernels that an evaluation's scores depend on: losses, likelihoods and generation. Adapters are merged before. */
+public final class EvaluationKernels {
+    private static final List<String> ALWAYS = List.of(
+            "attention_forward",
+            "copy_into",
+            "copy_like",
+            "copy_positions",
+            "embedding_forward",
+            "head_alternatives",
+            "head_logits",
+            "head_loss",
+            "head_norm",
+            "head_weights",
+            "last_rows",
+            "layer_cached",
+            "narrow",
+            "words_as_bf16",
+            "zero_sum");
+
+    /** Digests of the kernels that commit c1eb0f9b used for dense models and for mixtures. */
+    private static final Set<String> RELEASED_TEXTS = Set.of(
+            "cbd9e41f29b3ca5e78d06e5736673cb16ef24ce047d7d85f78d21cc466a9722f",
+            "cab37903ca78250f3d18da59440174c628ae81caaf8b9cd8eb71d9dba08af772");
+
+    private EvaluationKernels() {}
+
+    /** The kernels that Java calls, by name. */
+    static List<String> of(ModelSpec model) {
+        List<String> kernels = new ArrayList<>(ALWAYS);
+        kernels.addAll(
+                DecoderLayer.dense(model)
+                        ? List.of("dense_forward")
+                        : List.of("mixture_matrices", "mixture_forward", "added"));
+        return kernels;
+    }
+
+    /** The items of an evaluation's fingerprint. Device thread only. */
+    public static Map<String, String> fingerprint(KernelLibrary library, ModelSpec model) {
+        Map<String, String> items = DeviceFacts.items(library);
+        items.put("kernels", name(library.source(), model, library.memory().placement()));
+        return items;
+    }
+
+    /** Tests compare the bits of different texts only on a CPU, so a GPU keeps the released name only for the released text. */
+    static String name(KernelSource source, ModelSpec model, Placement placement) {
+        String text = KernelResults.NONE.name(source, of(model));
+        return placement == Placement.CUDA && !RELEASED_TEXTS.contains(text)
+                ? text
+                : KernelResults.ofResources().name(source, of(model));
+    }
+}

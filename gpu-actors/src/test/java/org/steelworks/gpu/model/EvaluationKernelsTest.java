@@ -1,0 +1,84 @@
+package org.steelworks.gpu.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.KeptKernels;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.source.KernelSource;
+import org.steelworks.gpu.objective.CausalLmLoss;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
+
+class EvaluationKernelsTest {
+    @ParameterizedTest
+    @CsvSource({"raw_raw, HOST", "raw_raw, CUDA", "softmoe_v3_senet, HOST", "softmoe_v3_senet, CUDA"})
+    void shouldKeepTheReleasedDigestUntilAUsedKernelChanges(String variant, Placement placement) {
+        ModelSpec model = GoldenFiles.spec(variant);
+        KernelSource released = KeptKernels.all().get(KeptKernels.LORA);
+        Map<String, String> texts = released.kernels();
+        texts.merge("head_loss", "  # a comment\n", String::concat);
+        texts.merge("adamw", "  pass\n", String::concat);
+
+        assertThat(EvaluationKernels.name(KernelSource.of(texts), model, placement))
+                .isEqualTo(released.digest());
+
+        texts.merge("linear", "  pass\n", String::concat);
+        assertThat(EvaluationKernels.name(KernelSource.of(texts), model, placement))
+                .isNotEqualTo(released.digest());
+    }
+
+    /** The library holds only the listed kernels, so a call of any other fails. */
+    @ParameterizedTest
+    @CsvSource({"raw_raw, BF16_MIXED", "softmoe_v3_senet, FP32"})
+    void shouldListEveryKernelThatAnEvaluationCalls(String variant, TrainSpec.Precision precision) {
+        ModelSpec model = GoldenFiles.spec(variant);
+        List<String> listed = new ArrayList<>(EvaluationKernels.of(model));
+        listed.add("cpu_capability");
+        OnDevice.run(all -> {
+            try (KernelLibrary only = KernelLibrary.open(
+                    Placement.HOST_APART, KernelSource.of(all.source().kernels(listed)))) {
+                assertThat(evaluate(only, variant, precision)).isEqualTo(evaluate(all, variant, precision));
+                assertThat(EvaluationKernels.fingerprint(only, model)).containsEntry("kernels", KeptKernels.LORA);
+            }
+        });
+    }
+
+    private static List<Object> evaluate(KernelLibrary library, String variant, TrainSpec.Precision precision) {
+        FlatVectors host = TinyModels.weights(variant);
+        int[] ids = {5, 9, 2, 7};
+        ByteBuffer logits =
+                AlignedBuffers.allocate(DType.F32, host.table().spec().vocabSize());
+        try (SteelDecoder decoder = new SteelDecoder(library, host.table(), precision);
+                DeviceVectors weights = decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.narrowed());
+                KvCache cache = decoder.cache(8);
+                KvCache copy = decoder.cache(8);
+                DeviceTensor before = decoder.beforeFirst();
+                DeviceTensor h = decoder.read(ids, weights, cache, () -> false)) {
+            decoder.copy(cache, copy, 2);
+            decoder.step(new int[] {1}, weights, List.of(copy), 1, logits, () -> false);
+            return List.of(
+                    logits,
+                    decoder.alternatives(before, h, ids, weights, 1)[1][0],
+                    decoder.loss(
+                                    MicroBatch.ofBlocks(ids, 1, 3),
+                                    weights,
+                                    CausalLmLoss.plain(MicroBatch.NOT_LEARNT),
+                                    () -> false)
+                            .sum());
+        }
+    }
+}

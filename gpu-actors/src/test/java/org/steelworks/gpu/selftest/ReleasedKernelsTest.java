@@ -1,0 +1,42 @@
+package org.steelworks.gpu.selftest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.KeptKernels;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
+
+/** Evaluations and LoRA runs have the bits of the kernel text that their fingerprints name. */
+class ReleasedKernelsTest {
+    @Test
+    void shouldScoreAndAdaptWithTheBitsOfTheKeptText() {
+        OnDevice.run(library -> {
+            try (KernelLibrary kept =
+                    KernelLibrary.open(Placement.HOST, KeptKernels.all().get(KeptKernels.LORA))) {
+                for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
+                    for (SelfTestCase test : cases(precision)) {
+                        assertThat(SelfTestPasses.compute(library, test))
+                                .as("%s %s", test.name(), precision)
+                                .isNotEmpty()
+                                .containsExactlyEntriesOf(SelfTestPasses.compute(kept, test));
+                    }
+                }
+            }
+        });
+    }
+
+    /** SameResultsTest covers training without an adapter. */
+    private static List<SelfTestCase> cases(TrainSpec.Precision precision) {
+        Set<SelfTestCase.Pass> inference = Set.of(SelfTestCase.Pass.SCORING, SelfTestCase.Pass.GENERATION);
+        return SelfTestCase.all(precision).stream()
+                .map(test -> test.table().spec().hasLora()
+                        ? test
+                        : new SelfTestCase(test.name(), test.table(), precision, inference))
+                .toList();
+    }
+}

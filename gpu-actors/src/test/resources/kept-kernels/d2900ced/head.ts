@@ -1,0 +1,199 @@
+# Final norm, product with the vocabulary and cross-entropy. N = B * S rows, C rows of one chunk, D width, V vocabulary.
+# Only C x V logits exist at a time; their gradient is written by hand. weight and more are the vocabulary's blocks of rows.
+
+def head_norm(self: __torch__.Kernels, h_BSD: Tensor, gain: Tensor, eps: Tensor) -> List[Tensor]:
+  r = (self).reciprocal_rms(h_BSD, eps, )
+  return [(self).normed(h_BSD, r, gain, ), r]
+
+def head_norm_backward(self: __torch__.Kernels, gradient_ND: Tensor, h_BSD: Tensor, r: Tensor, gain: Tensor, sum_gain: Tensor, mode: Tensor) -> Tensor:
+  zero = torch.zeros([], dtype=6, device=ops.prim.device(h_BSD))
+  return (self).norm_backward(torch.view_as(gradient_ND, h_BSD), h_BSD, r, gain, sum_gain, zero, mode, )
+
+# What the products read: the weights, or a copy in fp32 where bf16 products are made in fp32.
+def head_weights(self: __torch__.Kernels, weight: Tensor, layout: Tensor) -> Tensor:
+  dims = (self).read_layout(layout, )
+  r = weight
+  if (self).widened(weight, dims, ):
+    r = torch.to(weight, 6)
+  return r
+
+# Rows of x in the type T of the weights' values, as the products read them; narrow = [T is bf16 (1)].
+def head_rows(self: __torch__.Kernels, x_CD: Tensor, weight_VD: Tensor, narrow: Tensor) -> Tensor:
+  x = x_CD
+  if int(narrow) == 1:
+    x = torch.to(x_CD, 15)
+  return torch.to(x, ops.prim.dtype(weight_VD))
+
+# The product is rounded to the type of the weights' values, everything after it is fp32.
+def block_logits(self: __torch__.Kernels, x_CD: Tensor, weight_VD: Tensor, scale: float, narrow: Tensor) -> Tensor:
+  x = (self).head_rows(x_CD, weight_VD, narrow, )
+  if ops.prim.dtype(weight_VD) == 6:
+    if ops.prim.is_cuda(x):
+      logits = torch.linear(x, weight_VD)
+    else:
+      logits = ops.mkldnn._linear_pointwise(x, weight_VD, None, "none", annotate(List[Optional[number]], []), "")
+    if int(narrow) == 1:
+      logits = torch.to(torch.to(logits, 15), 6)
+  else:
+    logits = torch.to(torch.linear(x, weight_VD), 6)
+  if scale != 1.:
+    torch.mul_(logits, scale)
+  return logits
+
+def chunk_logits(self: __torch__.Kernels, x_CD: Tensor, weights: List[Tensor], scale: float, narrow: Tensor) -> Tensor:
+  blocks = annotate(List[Tensor], [])
+  for i in range(torch.len(weights)):
+    torch.append(blocks, (self).block_logits(x_CD, weights[i], scale, narrow, ))
+  logits = blocks[0]
+  if torch.len(blocks) > 1:
+    logits = torch.cat(blocks, 1)
+  return logits
+
+# sum = mode * sum + factor x, in fp32. CUDA does it in one pass. That rounds differently, so a CPU keeps its three.
+def store_scaled(self: __torch__.Kernels, sum: Tensor, x: Tensor, factor: float, mode: Tensor) -> Tensor:
+  if ops.prim.is_cuda(sum):
+    if int(mode) == 0:
+      torch.zero_(sum)
+    r = torch.add_(sum, x, alpha=factor)
+  else:
+    r = (self).store(sum, torch.mul(torch.to(x, 6), factor), mode, )
+  return r
+
+# Given the gradient of the logits: sums = mode * sums + factor g^T x. Returns g w, the gradient of x without the factor.
+# The sums of a frozen vocabulary are empty.
+def chunk_backward(self: __torch__.Kernels, g_CV: Tensor, x_CD: Tensor, weights: List[Tensor], sums: List[Tensor], factor: float, mode: Tensor, narrow: Tensor) -> Tensor:
+  x = (self).head_rows(x_CD, weights[0], narrow, )
+  whole = (self).head_rows(g_CV, weights[0], narrow, )
+  dx = x
+  first = 0
+  for i in range(torch.len(weights)):
+    end = first + torch.size(weights[i], 0)
+    g = torch.slice(whole, 1, first, end)
+    if i == 0:
+      dx = torch.mm(g, weights[i])
+    else:
+      dx = torch.add(torch.to(dx, 6), torch.mm(g, weights[i]))
+    if torch.numel(sums[i]) != 0:
+      if ops.prim.dtype(x) == 6:
+        torch.addmm_(sums[i], torch.t(g), x, beta=int(mode), alpha=factor)
+      else:
+        (self).store_scaled(sums[i], torch.mm(torch.t(g), x), factor, mode, )
+    first = end
+  return dx
+
+# Of each row the loss without its z part, (1 - e) nll + e mean(-log p), and the log-sum-exp. The logits become probabilities
+# in their own memory, which is the largest there is; the largest probability says the sum: 1 / sum(exp(logit - max)).
+def chunk_loss(self: __torch__.Kernels, logits: Tensor, index: Tensor, smoothing: float) -> List[Tensor]:
+  most_C1 = torch.amax(logits, [-1], True)
+  target_C1 = torch.gather(logits, 1, index)
+  mean_C1 = target_C1
+  if smoothing != 0.:
+    mean_C1 = torch.mean(logits, [-1], True)
+  p_CV = torch._softmax(logits, -1, False, out=logits)
+  lse_C1 = torch.sub(most_C1, torch.log(torch.amax(p_CV, [-1], True)))
+  loss_C1 = torch.sub(lse_C1, target_C1)
+  if smoothing != 0.:
+    flat_C1 = torch.sub(lse_C1, mean_C1)
+    loss_C1 = torch.add(torch.mul(loss_C1, 1. - smoothing), torch.mul(flat_C1, smoothing))
+  return [loss_C1, lse_C1]
+
+# rows = [first, end, ignored target, mode]; mode 0 overwrites sum_weight.
+# factors = [gradient of the loss sum, label smoothing e, z-loss z, logit scale].
+# Loss of a row: (1 - e) nll + e mean(-log p) + z lse^2; its gradient: p (1 + 2 z lse) - (1 - e) onehot - e / V.
+# Rows with the ignored target have no loss and no gradient. Adds the loss sum to loss_sum (fp64).
+def head_chunk(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, gradient_ND: Tensor, sum_weight: Tensor, loss_sum: Tensor, rows: Tensor, factors: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  D = torch.size(x_BSD, -1)
+  first = int(rows[0])
+  end = int(rows[1])
+  smoothing = float(factors[1])
+  z = float(factors[2])
+  weights = (self).row_blocks(weight, more, 0, 2, D, )
+  sums = (self).row_blocks(sum_weight, more, 1, 2, D, )
+  x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, first, end)
+  targets = torch.slice(torch.view(targets_BS, [-1]), 0, first, end)
+  ignored = torch.eq(targets, int(rows[2]))
+  index = torch.unsqueeze(torch.masked_fill(targets, ignored, 0), 1)
+  ignored_C1 = torch.unsqueeze(ignored, 1)
+  logits = (self).chunk_logits(x_CD, weights, float(factors[3]), narrow, )
+  losses = (self).chunk_loss(logits, index, smoothing, )
+  g_CV = logits
+  loss_C1 = losses[0]
+  if z != 0.:
+    loss_C1 = torch.add(loss_C1, torch.mul(torch.mul(losses[1], losses[1]), z))
+    torch.mul_(g_CV, torch.add(torch.mul(losses[1], 2. * z), 1.))
+  torch.add_(loss_sum, torch.sum(torch.to(torch.masked_fill(loss_C1, ignored_C1, 0.), 7)))
+  if smoothing != 0.:
+    torch.sub_(g_CV, smoothing / torch.size(g_CV, 1))
+  # One element of each row: no two additions meet, and their order makes no difference on any device.
+  torch.scatter_add_(g_CV, 1, index, torch.full([end - first, 1], smoothing - 1., dtype=6, device=ops.prim.device(g_CV)))
+  # The factor of a row goes into the two small operands of the products instead of the wide one.
+  factor = float(factors[0]) * float(factors[3])
+  counted = torch.to(torch.bitwise_not(ignored_C1), 6)
+  dx = (self).chunk_backward(g_CV, torch.mul(x_CD, counted), weights, sums, factor, rows[3], narrow, )
+  torch.mul_(torch.copy_(torch.slice(gradient_ND, 0, first, end), dx), torch.mul(counted, factor))
+  return loss_sum
+
+def head_gradient_rows(self: __torch__.Kernels, x_BSD: Tensor) -> Tensor:
+  return torch.empty_like(torch.view(x_BSD, [-1, torch.size(x_BSD, -1)]))
+
+def zero_sum(self: __torch__.Kernels, x: Tensor) -> Tensor:
+  return torch.zeros([], dtype=7, device=ops.prim.device(x))
+
+# Loss sum of one chunk without gradients.
+def head_loss(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, loss_sum: Tensor, rows: Tensor, factors: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  D = torch.size(x_BSD, -1)
+  x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, int(rows[0]), int(rows[1]))
+  targets = torch.slice(torch.view(targets_BS, [-1]), 0, int(rows[0]), int(rows[1]))
+  ignored = torch.eq(targets, int(rows[2]))
+  index = torch.unsqueeze(torch.masked_fill(targets, ignored, 0), 1)
+  logits = (self).chunk_logits(x_CD, (self).row_blocks(weight, more, 0, 1, D, ), float(factors[3]), narrow, )
+  nll = (self).chunk_loss(logits, index, 0., )[0]
+  return torch.add_(loss_sum, torch.sum(torch.to(torch.masked_fill(nll, torch.unsqueeze(ignored, 1), 0.), 7)))
+
+# Writes rows first .. end of the logits [N, V].
+def head_logits(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, logits_NV: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  D = torch.size(x_BSD, -1)
+  first = int(rows[0])
+  end = int(rows[1])
+  x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, first, end)
+  logits = (self).chunk_logits(x_CD, (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
+  return torch.copy_(torch.slice(logits_NV, 0, first, end), logits)
+
+# Writes the log-probabilities of the targets of rows first .. end into [N].
+def head_log_probs(self: __torch__.Kernels, x_BSD: Tensor, weight: Tensor, targets_BS: Tensor, log_probs_N: Tensor, rows: Tensor, narrow: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  D = torch.size(x_BSD, -1)
+  first = int(rows[0])
+  end = int(rows[1])
+  x_CD = torch.slice(torch.view(x_BSD, [-1, D]), 0, first, end)
+  index = torch.unsqueeze(torch.slice(torch.view(targets_BS, [-1]), 0, first, end), 1)
+  logits = (self).chunk_logits(x_CD, (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
+  nll = (self).chunk_loss(logits, index, 0., )[0]
+  return torch.copy_(torch.slice(log_probs_N, 0, first, end), torch.neg(torch.squeeze(nll, 1)))
+
+# What the model thinks of S tokens, given its output behind the token before them and behind all of them but the last:
+# [S, 1 + 2 A], the log-probability of each, then those of the A most likely ones, then these tokens.
+def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor, gain: Tensor, weight: Tensor, targets_1S: Tensor, count: Tensor, narrow: Tensor, eps: Tensor, more: Optional[List[Tensor]]=None) -> Tensor:
+  D = torch.size(h_1SD, -1)
+  S = torch.size(h_1SD, 1)
+  h = torch.cat([before_11D, torch.slice(h_1SD, 1, 0, S - 1)], 1)
+  x = (self).normed(h, (self).reciprocal_rms(h, eps, ), gain, )
+  logits = (self).chunk_logits(torch.view(x, [-1, D]), (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
+  best, ids, = torch.topk(logits, int(count[0]), -1, True, True)
+  losses = (self).chunk_loss(logits, torch.view(targets_1S, [-1, 1]), 0., )
+  return torch.cat([torch.neg(losses[0]), torch.sub(best, losses[1]), torch.to(ids, 6)], 1)
+
+# The rows of x at one position per sequence: [B, S, D] -> [B, 1, D].
+def last_rows(self: __torch__.Kernels, h_BSD: Tensor) -> Tensor:
+  S = torch.size(h_BSD, 1)
+  return torch.clone(torch.slice(h_BSD, 1, S - 1, S), memory_format=0)
+
+# Some of the B * S rows as one sequence: [B, S, D] -> [1, K, D].
+def take_rows(self: __torch__.Kernels, h_BSD: Tensor, index_K: Tensor) -> Tensor:
+  return torch.unsqueeze(torch.index_select(torch.view(h_BSD, [-1, torch.size(h_BSD, -1)]), 0, index_K), 0)
+
+# The gradient of take_rows: zero but for the rows that were taken. No row is taken twice.
+def take_rows_backward(self: __torch__.Kernels, gradient_1KD: Tensor, index_K: Tensor, h_BSD: Tensor) -> Tensor:
+  D = torch.size(h_BSD, -1)
+  gradient_BSD = torch.zeros_like(h_BSD, dtype=ops.prim.dtype(gradient_1KD))
+  torch.index_copy_(torch.view(gradient_BSD, [-1, D]), 0, index_K, torch.view(gradient_1KD, [-1, D]))
+  return gradient_BSD
