@@ -2,10 +2,14 @@ package org.steelworks.core.generation;
 
 import java.util.Arrays;
 import java.util.Map;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 
 /**
- * How DPO and GRPO runs order their computations. All versions compute the same function but round differently, so the version is
- * an item of the fingerprint, and a run changes it only in a new chapter.
+ * How a run orders its computations. All versions compute the same function but round differently, so the version is
+ * an item of the fingerprint, and a run changes it only in a new chapter. Other classes ask for a property and
+ * never compare versions. See docs/internals/compatibility.md.
  */
 public enum Arithmetic {
     /** Each answer is computed with its own copy of the prompt. Fingerprints without the item have this version. */
@@ -14,10 +18,12 @@ public enum Arithmetic {
      * A group or pair computes its prompt once, the head computes only the trained tokens, several groups are generated in one
      * batch, and attention reads the KV cache in place. On a CPU, the CPU decoder generates for dense models.
      */
-    V2;
+    V2,
+    /** SFT computes logits only for the tokens that it learns, in every model. */
+    V3;
 
-    /** The version of new runs, and of inference. */
-    public static final Arithmetic NEWEST = V2;
+    /** The version of inference. New runs start with its {@link #forRun} equivalent. */
+    public static final Arithmetic NEWEST = V3;
 
     static final String ITEM = "arithmetic";
 
@@ -28,6 +34,68 @@ public enum Arithmetic {
                 .filter(version -> version.number().equals(named))
                 .findFirst()
                 .orElse(NEWEST);
+    }
+
+    /** Whether a DPO pair or a GRPO group computes its prompt once, and logits only for its answers. */
+    public boolean sharesPrompts() {
+        return since(V2);
+    }
+
+    /** Whether DPO computes each pair in its own pass where the reference values are stored, as those were computed. */
+    public boolean repeatsReferencePasses() {
+        return since(V2);
+    }
+
+    /** Whether GRPO generates several groups in one batch, with the CPU decoder where that applies. */
+    public boolean batchesRollouts() {
+        return since(V2);
+    }
+
+    /** Whether GRPO shortens the pass of a group whose gradient is zero. */
+    public boolean skipsZeroGradientGroups() {
+        return since(V2);
+    }
+
+    /** Whether attention of one new position reads the KV cache without copying it. */
+    public boolean readsCacheInPlace() {
+        return since(V2);
+    }
+
+    /** Whether a training pass with the cross-entropy loss computes no logits for prompts and padding. */
+    public boolean skipsMaskedLogits(ModelSpec model) {
+        return since(V3) || skippedBeforeV3(model);
+    }
+
+    /** Runs before V3 did not record which head they used. This rule reconstructs it, and must never change. */
+    private static boolean skippedBeforeV3(ModelSpec model) {
+        return model.hasLora()
+                || (model.feedForward().isSwiGlu() && !model.family().equals(ModelSpec.QWEN2));
+    }
+
+    /**
+     * The oldest version that computes a run exactly as this one does. Fingerprints name that version, so a new version does not
+     * change the fingerprints of runs that it does not affect.
+     *
+     * @param objective null for pretraining
+     */
+    public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective) {
+        return switch (this) {
+            case V1 -> V1;
+            case V2 -> objective != null && objective.kind() != RunKind.SFT ? V2 : V1;
+            case V3 ->
+                objective != null && objective.kind() == RunKind.SFT && !V2.skipsMaskedLogits(model)
+                        ? V3
+                        : V2.forRun(model, objective);
+        };
+    }
+
+    /** The version after {@code --new-chapter}. A run does not move to V3, so the flag keeps an SFT run's bits on the same machine. */
+    public Arithmetic inRequestedChapter() {
+        return since(V2) ? this : V2;
+    }
+
+    private boolean since(Arithmetic version) {
+        return compareTo(version) >= 0;
     }
 
     /** Makes the items of a fingerprint name this version. */

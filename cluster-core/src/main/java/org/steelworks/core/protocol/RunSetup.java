@@ -6,7 +6,6 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -22,7 +21,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param validationBatches micro-batches of a validation; 0 where the run validates nothing
  * @param objective what it makes of its samples; null where they are plain text
  * @param threads the recipe's threads per worker; see {@link #threadsOn}
- * @param arithmetic of the run's chapter; always the first for pretraining and SFT, which have only one
+ * @param arithmetic of the run's chapter, reduced by {@link Arithmetic#forRun}
  */
 public record RunSetup(
         RunId run,
@@ -39,9 +38,7 @@ public record RunSetup(
         implements WireMessage {
 
     public RunSetup {
-        if (objective == null || objective.kind() == RunKind.SFT) {
-            arithmetic = Arithmetic.V1;
-        }
+        arithmetic = arithmetic.forRun(model, objective);
     }
     /** A run whose recipe has one thread per worker. */
     public RunSetup(

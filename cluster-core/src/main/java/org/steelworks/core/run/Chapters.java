@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.RunSetup;
@@ -65,13 +64,12 @@ final class Chapters {
     }
 
     /**
-     * What workers are told. A request for a new chapter gives them the newest arithmetic. If the run has an older one, their
+     * What workers are told. A request for a new chapter may give them a newer arithmetic. Their
      * fingerprints then differ from the run's, which starts the chapter.
      */
     RunSetup setup() {
-        return resumed && strangers.asked()
-                ? assignment.setup().with(Arithmetic.NEWEST)
-                : assignment.setup().matching(chapter.fingerprint());
+        RunSetup current = assignment.setup().matching(chapter.fingerprint());
+        return resumed && strangers.asked() ? current.with(current.arithmetic().inRequestedChapter()) : current;
     }
 
     /** Whether the files are beginning another chapter: until then no worker joins. */

@@ -37,15 +37,6 @@ final class Head {
         return Math.max(LEAST_ROWS, Math.min(MOST_ROWS, rows));
     }
 
-    /**
-     * Whether SFT computes logits only for the tokens that it learns. That changes the rounding, so Qwen2 and Steel-LLM models
-     * compute all of them unless they have an adapter: their stored runs have to resume to the same bits.
-     */
-    static boolean skipsUnlearnt(ModelSpec spec) {
-        return spec.hasLora()
-                || (spec.feedForward().isSwiGlu() && !spec.family().equals(ModelSpec.QWEN2));
-    }
-
     /** What a loss is taken of. */
     record Pass(
             DeviceVectors weights, DeviceTensor h, DeviceTensor targets, CausalLmLoss loss, Cancellation cancellation) {

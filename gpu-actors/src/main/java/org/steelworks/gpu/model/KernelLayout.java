@@ -35,7 +35,7 @@ final class KernelLayout {
                 widened ? 1 : 0,
                 spec.attention().headSize());
         LongStream parts = Arrays.stream(LayerPart.values()).mapToLong(table::length);
-        return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic == Arithmetic.V1 ? 0 : 1))
+        return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic.readsCacheInPlace() ? 1 : 0))
                 .toArray();
     }
 

@@ -118,7 +118,7 @@ final class Network implements AutoCloseable {
     /** Groups share their prompt, unless the model lets a prompt's positions see the answer. */
     Arranged arrange(MicroBatch batch, TensorScope scope) {
         long targets = batch.checkedTargets(spec.vocabSize(), MicroBatch.NOT_LEARNT);
-        if (arithmetic == Arithmetic.V1 || batch.group() == 0 || targets == 0) {
+        if (!arithmetic.sharesPrompts() || batch.group() == 0 || targets == 0) {
             return new Arranged(batch, places(batch, scope), null);
         }
         if (mixesPositions() || batch.layout().packed()) {
@@ -130,6 +130,10 @@ final class Network implements AutoCloseable {
                 shared.row(batch),
                 placesAt(1, shared.positions(batch), scope.own(memory.integers(shared.parts())), scope),
                 LearntTokens.of(batch, shared.origins()));
+    }
+
+    boolean skipsMaskedLogits() {
+        return arithmetic.skipsMaskedLogits(spec);
     }
 
     /** Whether a position's output depends on later ones of the same pass. */

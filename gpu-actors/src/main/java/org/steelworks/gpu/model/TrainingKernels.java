@@ -59,10 +59,10 @@ public final class TrainingKernels {
                         default -> List.of("apart_forward", "apart_backward");
                     });
         }
-        if (objective != null && objective.kind() == RunKind.SFT && Head.skipsUnlearnt(model)) {
+        if (objective != null && objective.kind() == RunKind.SFT && arithmetic.skipsMaskedLogits(model)) {
             kernels.addAll(List.of("take_rows", "take_rows_backward"));
         }
-        if (arithmetic != Arithmetic.V1) {
+        if (arithmetic.sharesPrompts()) {
             kernels.addAll(List.of("apart_forward", "apart_backward", "take_rows", "take_rows_backward"));
         }
         if (model.hasLora()) {

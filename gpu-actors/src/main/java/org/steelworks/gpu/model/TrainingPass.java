@@ -46,8 +46,7 @@ final class TrainingPass implements AutoCloseable {
         return run(batch, network.places(batch, scope), listener, (h, wanted) -> {
             Head.Pass pass = new Head.Pass(weights, h, wanted, loss, cancellation);
             double rowFactor = loss.rowFactor(targets, target.factor());
-            boolean skips =
-                    loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0 && Head.skipsUnlearnt(network.spec);
+            boolean skips = loss.ignoreIndex() == MicroBatch.NOT_LEARNT && targets > 0 && network.skipsMaskedLogits();
             Head.Result result = skips
                     ? network.head.forwardBackwardOfLearnt(pass, batch, rowFactor, target.sums(), target.adding())
                     : network.head.forwardBackward(pass, rowFactor, target.sums(), target.adding());

@@ -18,7 +18,12 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /** A small model, and what the self-test computes with it. */
-public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precision precision, Set<Pass> passes) {
+public record SelfTestCase(
+        String name, ParameterTable table, TrainSpec.Precision precision, Set<Pass> passes, Arithmetic arithmetic) {
+    SelfTestCase(String name, ParameterTable table, TrainSpec.Precision precision, Set<Pass> passes) {
+        this(name, table, precision, passes, Arithmetic.NEWEST);
+    }
+
     /** Ways through the kernels. */
     public enum Pass {
         /** A leaf of pretraining, and validation. */
@@ -31,7 +36,7 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
         GENERATION,
         /** The log-probabilities that evaluations and the server report. */
         SCORING,
-        /** DPO and GRPO with shared prompts. A case with this pass has the second arithmetic in all of its passes. */
+        /** DPO and GRPO with shared prompts. */
         GROUPS
     }
 
@@ -65,16 +70,12 @@ public record SelfTestCase(String name, ParameterTable table, TrainSpec.Precisio
     }
 
     /** A case of {@link #ofRun} for the run's arithmetic. */
-    public SelfTestCase with(Arithmetic arithmetic) {
+    public SelfTestCase with(Arithmetic ofRun) {
         Set<Pass> all = EnumSet.copyOf(passes);
-        if (arithmetic != Arithmetic.V1) {
+        if (passes.contains(Pass.WEIGHTED) && ofRun.sharesPrompts()) {
             all.add(Pass.GROUPS);
         }
-        return new SelfTestCase(name, table, precision, all);
-    }
-
-    Arithmetic arithmetic() {
-        return passes.contains(Pass.GROUPS) ? Arithmetic.V2 : Arithmetic.V1;
+        return new SelfTestCase(name, table, precision, all, ofRun);
     }
 
     private static ModelSpec shrunk(ModelSpec model) {

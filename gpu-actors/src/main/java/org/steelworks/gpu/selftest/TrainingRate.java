@@ -3,6 +3,7 @@ package org.steelworks.gpu.selftest;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -69,7 +70,8 @@ public final class TrainingRate {
                 .toArray();
         MicroBatch batch = MicroBatch.ofBlocks(tokens, rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NONE);
-        try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision);
+        Arithmetic pretraining = Arithmetic.NEWEST.forRun(weights.table().spec(), null);
+        try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, pretraining);
                 DeviceVectors bound = decoder.mirror(weights);
                 DeviceVectors sums = decoder.gradientAlone()) {
             // Each pass waits for its loss, so the time between two losses is one whole pass. The first one warms up.

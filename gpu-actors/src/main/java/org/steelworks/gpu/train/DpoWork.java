@@ -6,7 +6,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.steelworks.core.example.PairSample;
-import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -65,7 +64,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> sta
      * the bits of a product depend on its number of rows.
      */
     private boolean matchesStoredReference() {
-        return start == null && setup.arithmetic() != Arithmetic.V1;
+        return start == null && setup.arithmetic().repeatsReferencePasses();
     }
 
     /** The samples of each pass. */

@@ -9,7 +9,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
-import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
@@ -171,7 +170,7 @@ record GrpoWork(
      * and still writes the gradient and reports its sections.
      */
     private boolean teachesNothing(double[] rewards) {
-        return setup.arithmetic() != Arithmetic.V1
+        return setup.arithmetic().skipsZeroGradientGroups()
                 && reference == null
                 && setup.objective().grpo().entropy() == 0
                 && Advantages.allEqual(rewards);

@@ -10,7 +10,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
@@ -61,7 +60,7 @@ final class Rollouts implements AutoCloseable {
      */
     List<List<Answer>> generate(
             List<Group> groups, DeviceVectors weights, Set<Integer> ends, BooleanSupplier cancelled) {
-        if (setup.arithmetic() == Arithmetic.V1) {
+        if (!setup.arithmetic().batchesRollouts()) {
             // each answer reads the prompt itself, and the batch keeps its rows when answers end
             return groups.stream()
                     .map(group -> inBatch(new TorchDecoder(decoder, weights, 0), List.of(group), ends, cancelled)

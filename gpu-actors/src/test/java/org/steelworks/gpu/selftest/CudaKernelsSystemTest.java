@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -143,7 +144,8 @@ class CudaKernelsSystemTest {
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NONE);
         OnDevice.run(Placement.CUDA, gpu -> {
-            try (SteelDecoder decoder = new SteelDecoder(gpu, table, BF16_MIXED);
+            try (SteelDecoder decoder =
+                            new SteelDecoder(gpu, table, BF16_MIXED, Arithmetic.NEWEST.forRun(table.spec(), null));
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
                     DeviceVectors sums = decoder.gradientAlone()) {
                 StandIn.resetCounters();

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,6 +60,18 @@ class SourceLayoutTest {
                 .as("packages without package-info.java")
                 .filteredOn(folder -> !Files.exists(folder.resolve("package-info.java")))
                 .isEmpty();
+    }
+
+    @Test
+    void shouldAskArithmeticForPropertiesInsteadOfComparingVersions() throws IOException {
+        Pattern comparison = Pattern.compile("([=!]=|equals\\(|compareTo\\()\\s*Arithmetic\\.(V|NEWEST)"
+                + "|Arithmetic\\.[A-Z]\\w+\\s*([=!]=|\\.equals|\\.compareTo)|switch \\(.*arithmetic");
+        for (Path file : sources) {
+            String text = Files.readString(file);
+            assertThat(text.contains("rithmetic") && comparison.matcher(text).find())
+                    .as("%s compares versions of Arithmetic", file)
+                    .isFalse();
+        }
     }
 
     private Map<Path, Long> filesPerPackage() {

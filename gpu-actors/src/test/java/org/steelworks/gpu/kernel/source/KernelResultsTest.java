@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -89,6 +90,25 @@ class KernelResultsTest {
         for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
             List<String> kernels = TrainingKernels.of(
                     GoldenFiles.spec(variant), new ObjectiveSpec(kind, 8, null, null), Arithmetic.V1);
+
+            assertThat(KernelResults.ofResources().name(present, kernels))
+                    .as(
+                            "lines of the present text:%n%s",
+                            String.join("\n", KernelResults.lines(present.kernels(kernels))))
+                    .isEqualTo(KernelSource.digest(kept.kernels(kernels)));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PRETRAIN", "SFT", "DPO", "GRPO"})
+    void shouldNameLoraKernelsAsStoredRunsDo(RunKind kind) {
+        KernelSource kept = KeptKernels.all().get(KeptKernels.LORA);
+        KernelSource present = KernelLibrary.kernelSource();
+        ObjectiveSpec objective = kind == RunKind.PRETRAIN ? null : new ObjectiveSpec(kind, 8, null, null);
+        for (String variant : List.of("raw_raw", "softmoe_v3_senet")) {
+            ModelSpec base = GoldenFiles.spec(variant);
+            ModelSpec model = base.withLora(LoraSpec.onAll(base, 2, 2));
+            List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
 
             assertThat(KernelResults.ofResources().name(present, kernels))
                     .as(

@@ -1,0 +1,61 @@
+package org.steelworks.core.generation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.MlpKind;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.testkit.TestModels;
+
+class ArithmeticTest {
+    /** Commit c1eb0f9b wrote V2 into the rows of every run, and named it only in the fingerprints of DPO and GRPO. */
+    @ParameterizedTest
+    @CsvSource({
+        "qwen2, , V1, V1",
+        "qwen2, SFT, V1, V3",
+        "llama, SFT, V1, V1",
+        "qwen2, DPO, V2, V2",
+        "qwen2, GRPO, V2, V2"
+    })
+    void shouldChangeOnlyTheFingerprintsOfNewRunsThatItAffects(
+            String family, RunKind kind, Arithmetic stored, Arithmetic fresh) {
+        ModelSpec model = dense(family);
+        ObjectiveSpec objective = kind == null ? null : new ObjectiveSpec(kind, 8, null, null);
+
+        assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(stored);
+        assertThat(Arithmetic.NEWEST.forRun(model, objective)).isEqualTo(fresh);
+        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective)).isEqualTo(stored);
+        assertThat(fresh.inRequestedChapter().forRun(model, objective)).isEqualTo(fresh);
+        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(fresh))).isEqualTo(fresh);
+    }
+
+    @Test
+    void shouldSkipMaskedLogitsInEveryNewRunAndKeepTheHeadOfStoredRuns() {
+        ModelSpec qwen2 = dense("qwen2");
+        ModelSpec steel = TestModels.small()
+                .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 6, 1))
+                .build();
+        List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.onAll(qwen2, 2, 2)));
+        ObjectiveSpec sft = new ObjectiveSpec(RunKind.SFT, 8, null, null);
+
+        assertThat(models)
+                .allMatch(model -> Arithmetic.NEWEST.forRun(model, sft).skipsMaskedLogits(model));
+        assertThat(models.stream().map(Arithmetic.V1::skipsMaskedLogits)).containsExactly(false, false, true, true);
+    }
+
+    private static ModelSpec dense(String family) {
+        return TestModels.small()
+                .family(family)
+                .feedForward(FeedForwardSpec.swiGlu(24))
+                .build();
+    }
+}
