@@ -108,7 +108,8 @@ final class LoraKeys {
         }
     }
 
-    private static boolean isInFeedForward(ModelSpec model, String target) {
+    /** Synchronized so that concurrent submits build one table at a time. */
+    private static synchronized boolean isInFeedForward(ModelSpec model, String target) {
         return ParameterTable.of(model).parameters().stream()
                 .map(parameter -> "." + parameter.name() + ".")
                 .anyMatch(name -> name.contains(".mlp.") && name.contains("." + target + "."));

@@ -22,13 +22,13 @@ public final class ModelConfigReader {
     }
 
     /**
-     * Reads a configuration.
+     * Reads a configuration. One is read at a time, because the largest takes tens of megabytes while it is checked.
      *
      * @param json text of the file
      * @param where path of the file, named in errors
      * @throws IllegalArgumentException naming file, key, value and what is expected
      */
-    public static ModelSpec read(String json, String where) {
+    public static synchronized ModelSpec read(String json, String where) {
         if (!(CanonicalJson.read(json, where) instanceof ObjectNode config)) {
             throw new IllegalArgumentException(where + ": a JSON object was expected");
         }

@@ -15,8 +15,8 @@ final class TrainingLimits {
 
     private TrainingLimits() {}
 
-    /** Refuses a recipe that exceeds a limit. Its batch must be a multiple of its leaf. */
-    static void check(RunKind kind, RecipeValues values, ModelSpec model) {
+    /** Refuses a recipe that exceeds a limit. Synchronized so that concurrent submits build one table at a time. */
+    static synchronized void check(RunKind kind, RecipeValues values, ModelSpec model) {
         checkStep(kind, values);
         try {
             BucketPlan.checkSize(ParameterTable.of(model));
