@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Disk;
 
 /**
@@ -215,17 +216,12 @@ public final class Lab implements AutoCloseable {
     }
 
     private static String run(String... command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        process.getOutputStream().close();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            if (process.waitFor() != 0) {
-                throw new IOException(String.join(" ", command) + " failed: " + said.strip()
-                        + "; a lab needs root and the package iproute2");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
+        ChildProcess process = ChildProcess.start(new ProcessBuilder(command).redirectErrorStream(true));
+        process.stdin().close();
+        String said = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.waitFor() != 0) {
+            throw new IOException(String.join(" ", command) + " failed: " + said.strip()
+                    + "; a lab needs root and the package iproute2");
         }
         return said;
     }

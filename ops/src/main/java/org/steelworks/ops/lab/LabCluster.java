@@ -20,6 +20,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.admin.join.Authority;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
@@ -41,12 +42,12 @@ public final class LabCluster implements AutoCloseable {
     private final int workers;
     private final Lab lab;
     private final Authority authority;
-    private final Map<Integer, Process> nodes = new HashMap<>();
+    private final Map<Integer, ChildProcess> nodes = new HashMap<>();
     private final Map<Integer, Integer> workersOf = new HashMap<>();
     /** Control nodes, the one that was started first at the head. */
     private final List<Integer> controls = new ArrayList<>();
 
-    private final Map<Integer, Process> inside = new HashMap<>();
+    private final Map<Integer, ChildProcess> inside = new HashMap<>();
     private final List<Relay> outside = new ArrayList<>();
     /** What several control nodes have in common, or null. */
     private JobStorage jobs;
@@ -131,7 +132,7 @@ public final class LabCluster implements AutoCloseable {
 
     /** Starts the node of a machine that was killed; what it had on its disk is there again. */
     public synchronized void start(int machine) throws IOException {
-        Process before = nodes.get(machine);
+        ChildProcess before = nodes.get(machine);
         if (before != null && before.isAlive()) {
             throw new IOException("machine " + machine + " runs");
         }
@@ -167,22 +168,22 @@ public final class LabCluster implements AutoCloseable {
     /** All nodes that run, with their workers. */
     public synchronized List<ProcessHandle> processes() {
         return nodes.values().stream()
-                .filter(Process::isAlive)
-                .flatMap(node -> Stream.concat(Stream.of(node.toHandle()), node.children()))
+                .filter(ChildProcess::isAlive)
+                .map(ChildProcess::handle)
+                .flatMap(node -> Stream.concat(Stream.of(node), node.children()))
                 .toList();
     }
 
-    private Process run(int machine, String... arguments) throws IOException {
+    private ChildProcess run(int machine, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of(arguments));
         ProcessBuilder process = new ProcessBuilder(command);
         // a node makes its token that of its machine's user
         process.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
-        return lab.on(machine, process)
+        return ChildProcess.start(lab.on(machine, process)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log(machine).toFile()))
-                .start();
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log(machine).toFile())));
     }
 
     /** The administrator's token; there once the first node serves. */
@@ -218,7 +219,7 @@ public final class LabCluster implements AutoCloseable {
         outside.add(Relay.start(here, () -> SocketChannel.open(UnixDomainSocketAddress.of(socket))));
     }
 
-    private Process relay(int machine) throws IOException {
+    private ChildProcess relay(int machine) throws IOException {
         return run(machine, "lab", "relay", lab.folder(machine).resolve(SOCKET).toString());
     }
 
@@ -238,7 +239,7 @@ public final class LabCluster implements AutoCloseable {
 
     /** The process of a machine's node. */
     public synchronized ProcessHandle node(int machine) {
-        return nodes.get(machine).toHandle();
+        return nodes.get(machine).handle();
     }
 
     /** The machine that coordinates a run now; while none does, the one that was started first. */
@@ -270,7 +271,7 @@ public final class LabCluster implements AutoCloseable {
     /** Ends all processes of a machine that can have the jobs; {@link #start} brings it back, and the way to its dashboard. */
     public synchronized void killControl(int machine) throws IOException {
         lab.kill(machine);
-        nodes.get(machine).destroyForcibly();
+        nodes.get(machine).kill();
     }
 
     /** Deletes what a machine that was killed has on its disk. */

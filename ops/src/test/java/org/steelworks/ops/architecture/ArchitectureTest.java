@@ -77,6 +77,7 @@ class ArchitectureTest {
             "java.io.RandomAccessFile",
             "java.lang.Thread",
             "java.lang.ProcessBuilder",
+            "org.steelworks.core.io.ChildProcess",
             "java.time.Clock",
             "java.util.Random",
             "java.util.concurrent.ThreadLocalRandom",
@@ -303,6 +304,20 @@ class ArchitectureTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage(groups.subList(i, groups.size()).toArray(String[]::new)));
         }
+    }
+
+    /** The sandbox for generated Python code is the exception: it manages the lifetime of its own processes. */
+    @Test
+    void shouldStartProcessesOnlyThroughChildProcess() {
+        check(noClasses()
+                .that()
+                .doNotHaveFullyQualifiedName("org.steelworks.core.io.ChildProcess")
+                .and()
+                .doNotHaveFullyQualifiedName("org.steelworks.eval.sandbox.PythonSandbox")
+                .should()
+                .accessTargetWhere(describe("a process is started", access -> access.getTarget()
+                        .getFullName()
+                        .matches("java\\.lang\\.(ProcessBuilder\\.start|Runtime\\.exec).*"))));
     }
 
     private void check(ArchRule rule) {

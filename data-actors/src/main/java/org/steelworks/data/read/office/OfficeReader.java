@@ -4,14 +4,17 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import org.steelworks.core.io.ChildProcess;
 
 /**
  * Reads documents in another process, so that one which takes all memory or never ends costs itself. The process is started when
@@ -32,7 +35,7 @@ public final class OfficeReader {
         thread.setDaemon(true);
         return thread;
     });
-    private Process process;
+    private ChildProcess process;
     private DataOutputStream questions;
     private DataInputStream answers;
 
@@ -63,15 +66,15 @@ public final class OfficeReader {
         if (process == null || !process.isAlive()) {
             start();
         }
-        Process reading = process;
-        ScheduledFuture<?> end = timer.schedule(reading::destroyForcibly, longestSeconds, TimeUnit.SECONDS);
+        ChildProcess reading = process;
+        ScheduledFuture<?> end = timer.schedule(reading::kill, longestSeconds, TimeUnit.SECONDS);
         try {
             questions.writeUTF(file.toAbsolutePath().toString());
             questions.flush();
             byte kind = answers.readByte();
             while (kind == OfficeProcess.PROGRESS) {
                 if (end.cancel(false)) {
-                    end = timer.schedule(reading::destroyForcibly, longestSeconds, TimeUnit.SECONDS);
+                    end = timer.schedule(reading::kill, longestSeconds, TimeUnit.SECONDS);
                 }
                 kind = answers.readByte();
             }
@@ -100,24 +103,23 @@ public final class OfficeReader {
     }
 
     /** Why the process ended in the middle of a document. */
-    private static String ended(Process reading) {
+    private static String ended(ChildProcess reading) {
         try {
-            if (!reading.waitFor(ENDING_SECONDS, TimeUnit.SECONDS)) {
-                reading.destroyForcibly();
+            if (!reading.waitFor(Duration.ofSeconds(ENDING_SECONDS))) {
+                reading.kill();
                 return "the process that reads it does not answer";
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            reading.destroyForcibly();
+            int code = reading.waitFor();
+            return code == OUT_OF_MEMORY
+                    ? "it takes more than " + MEMORY_MB + " MB of memory to read; split it"
+                    : "the process that reads it ended with code " + code;
+        } catch (InterruptedIOException e) {
             return "reading it was interrupted";
         }
-        return reading.exitValue() == OUT_OF_MEMORY
-                ? "it takes more than " + MEMORY_MB + " MB of memory to read; split it"
-                : "the process that reads it ended with code " + reading.exitValue();
     }
 
     private void start() throws IOException {
-        process = new ProcessBuilder(List.of(
+        process = ChildProcess.start(new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx" + MEMORY_MB + "m",
                         "-XX:+UseSerialGC",
@@ -126,9 +128,8 @@ public final class OfficeReader {
                         "-cp",
                         System.getProperty("java.class.path"),
                         OfficeProcess.class.getName()))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        questions = new DataOutputStream(process.getOutputStream());
-        answers = new DataInputStream(new BufferedInputStream(process.getInputStream()));
+                .redirectError(ProcessBuilder.Redirect.DISCARD));
+        questions = new DataOutputStream(process.stdin());
+        answers = new DataInputStream(new BufferedInputStream(process.stdout()));
     }
 }

@@ -1,7 +1,6 @@
 package org.steelworks.ops.admin.hosts;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,21 +9,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import org.steelworks.core.io.ChildProcess;
 
 /** Runs shell scripts on a machine over ssh, as a person would: with the keys and settings of whoever asks. Blocks. */
 public final class RemoteShell {
     private static final int PATIENCE_MIN = 15;
-    /** Exit code of a process that was ended by signal 9. */
-    private static final int KILLED = 128 + 9;
     /** Exit code of ssh for a failure of its own. */
     private static final int SSH_FAILED = 255;
 
     private final List<String> options;
     private final Inventory.Host host;
 
-    /** How a script ended, and its standard output; the last line of standard error where only that explains a failure. */
+    /** How a script ended, and its standard output; the last lines of standard error where only they explain a failure. */
     public record Answer(int exitCode, String text) {
         public boolean good() {
             return exitCode == 0;
@@ -75,51 +71,31 @@ public final class RemoteShell {
     }
 
     private Answer ssh(String command, long minutes, Input input) throws IOException {
-        // banners and warnings of ssh come on standard error, and are no part of the answer
-        Path errors = Files.createTempFile("steel-ssh", ".err");
-        try {
-            Process process = start(command, minutes, errors);
-            try (OutputStream to = process.getOutputStream()) {
-                input.writeTo(to);
-            } catch (IOException e) {
-                // what it said tells why
-            }
-            return end(process, minutes, errors);
-        } finally {
-            Files.deleteIfExists(errors);
-        }
-    }
-
-    private Process start(String command, long minutes, Path errors) throws IOException {
         List<String> words = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"));
         words.addAll(options);
         words.addAll(List.of("--", host.address(), command));
-        Process process =
-                new ProcessBuilder(words).redirectError(errors.toFile()).start();
-        // ends whoever reads from it or writes to it, too
-        CompletableFuture.delayedExecutor(minutes, TimeUnit.MINUTES).execute(process::destroyForcibly);
-        return process;
+        try (ChildProcess process =
+                ChildProcess.start(new ProcessBuilder(words)).withDeadline(Duration.ofMinutes(minutes))) {
+            try (OutputStream to = process.stdin()) {
+                input.writeTo(to);
+            } catch (IOException e) {
+                // its exit code and output give the cause
+            }
+            return answer(process, minutes);
+        }
     }
 
-    private static Answer end(Process process, long minutes, Path errors) throws IOException {
-        try (InputStream from = process.getInputStream()) {
-            String text = new String(from.readAllBytes(), StandardCharsets.UTF_8);
-            int code = process.waitFor();
-            if (code == KILLED) {
-                throw new IOException("it was killed; the time limit is " + minutes + " min: " + text.strip());
-            }
-            if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
-                String why =
-                        new Answer(code, new String(Files.readAllBytes(errors), StandardCharsets.UTF_8)).lastLine();
-                return new Answer(
-                        code, "ssh ended with code " + code + ": " + (why.isEmpty() ? "try it by hand" : why));
-            }
-            return new Answer(code, text);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        } finally {
-            process.destroyForcibly();
+    private static Answer answer(ChildProcess process, long minutes) throws IOException {
+        String text = new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8);
+        int code = process.waitFor();
+        if (process.timedOut()) {
+            throw new IOException("it was killed; the time limit is " + minutes + " min: " + text.strip());
         }
+        // standard error also has the banners and warnings of ssh, so it is shown only for a failure
+        if (code == SSH_FAILED || (code != 0 && text.isBlank())) {
+            String why = process.tail();
+            return new Answer(code, "ssh ended with code " + code + ": " + (why.isEmpty() ? "try it by hand" : why));
+        }
+        return new Answer(code, text);
     }
 }

@@ -6,9 +6,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.jobs.machine.MachineFacts;
 
 /**
@@ -58,16 +59,11 @@ record BenchMachine(String processor, int cores, long memoryBytes, String commit
     }
 
     private static String commit(Path home) {
-        try {
-            Process git = new ProcessBuilder("git", "-C", home.toString(), "describe", "--always", "--dirty")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String said = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor(GIT_SECONDS, TimeUnit.SECONDS) && git.exitValue() == 0 ? said : "unknown";
+        ProcessBuilder describe = new ProcessBuilder("git", "-C", home.toString(), "describe", "--always", "--dirty");
+        try (ChildProcess git = ChildProcess.start(describe).withDeadline(Duration.ofSeconds(GIT_SECONDS))) {
+            String output = new String(git.stdout().readAllBytes(), StandardCharsets.UTF_8).strip();
+            return git.waitFor() == 0 ? output : "unknown";
         } catch (IOException e) {
-            return "unknown";
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
             return "unknown";
         }
     }

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.UserToken;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -240,7 +241,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
     }
 
     /** Trains as many steps again, alone and undisturbed. */
-    private CampaignReport report(Disturbed disturbed) throws IOException, InterruptedException {
+    private CampaignReport report(Disturbed disturbed) throws IOException {
         Path run = disturbed.dir();
         long last = disturbed.steps();
         Outcome outcome = disturbed.outcome();
@@ -248,10 +249,9 @@ final class DrillCampaignCommand implements Callable<Integer> {
         List<String> command = new ArrayList<>(LabCommand.launcher());
         command.addAll(List.of("train", disturbed.recipe().toString(), "--dir", calm.toString(), "--workers", "1"));
         command.addAll(List.of("--set", "train.steps=" + last));
-        Process train = new ProcessBuilder(command)
+        ChildProcess train = ChildProcess.start(new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(dir.resolve("calm.log").toFile())
-                .start();
+                .redirectOutput(dir.resolve("calm.log").toFile()));
         if (train.waitFor() != 0) {
             throw new CommandFailure(CommandFailure.FAILED, "the reference run failed: see " + dir.resolve("calm.log"));
         }

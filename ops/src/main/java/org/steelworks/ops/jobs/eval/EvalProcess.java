@@ -2,12 +2,14 @@ package org.steelworks.ops.jobs.eval;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.ops.jobs.machine.CudaDevices;
 import org.steelworks.ops.jobs.machine.NodeTokens;
@@ -15,14 +17,13 @@ import org.steelworks.ops.jobs.machine.WorkerJvm;
 
 /** An {@link EvalMain} that this process started, and that ends with it. Writing to it may block for a moment. */
 final class EvalProcess {
-    /** All prompts of an exam, besides the tensors, which live outside. */
-    private final Process process;
+    private final ChildProcess process;
 
     private final OutputStream orders;
 
-    private EvalProcess(Process process) {
+    private EvalProcess(ChildProcess process) {
         this.process = process;
-        this.orders = process.getOutputStream();
+        this.orders = process.stdin();
     }
 
     /**
@@ -49,23 +50,22 @@ final class EvalProcess {
             NodeTokens.removeFrom(builder.environment());
         }
         builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        EvalProcess started = new EvalProcess(builder.start());
+        EvalProcess started = new EvalProcess(ChildProcess.start(builder));
         Daemons.start("steel-evaluation", () -> started.listen(log, heard, ended));
         started.say(EvalMain.line(begin));
         return started;
     }
 
     private void listen(Path log, Consumer<String> heard, Consumer<String> ended) {
-        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+        try (BufferedReader lines =
+                new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 heard.accept(line);
             }
             ended.accept("its process ended with code " + process.waitFor() + ", see " + log);
         } catch (IOException e) {
-            process.destroyForcibly();
+            process.kill();
             ended.accept("the output of its process cannot be read: " + e.getMessage());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -75,11 +75,11 @@ final class EvalProcess {
             orders.write((line + "\n").getBytes(StandardCharsets.UTF_8));
             orders.flush();
         } catch (IOException e) {
-            process.destroyForcibly();
+            process.kill();
         }
     }
 
     void kill() {
-        process.destroyForcibly();
+        process.kill();
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.finetune;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.ops.jobs.machine.NodeTokens;
 
@@ -38,9 +40,8 @@ final class RewardProgram implements AutoCloseable {
         started.setDaemon(true);
         return started;
     });
-    private Process process;
+    private ChildProcess process;
     private BufferedReader answers;
-    private OutputTail lastWords;
     /** Whether the process has answered. */
     private boolean proven;
     /** Whether it answers only once its input has ended. */
@@ -73,7 +74,7 @@ final class RewardProgram implements AutoCloseable {
         }
         throw new RewardFailed("the reward program " + command + " failed " + TRIES + " times on one answer: " + failure
                 + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
-                + OutputTail.shortened(line));
+                + ChildProcess.shortened(line));
     }
 
     private static double number(String answer) throws IOException {
@@ -83,7 +84,7 @@ final class RewardProgram implements AutoCloseable {
                 return number;
             }
         } catch (NumberFormatException e) {
-            throw new IOException("it printed '" + OutputTail.shortened(answer) + "', which is not a number", e);
+            throw new IOException("it printed '" + ChildProcess.shortened(answer) + "', which is not a number", e);
         }
         throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
     }
@@ -108,7 +109,7 @@ final class RewardProgram implements AutoCloseable {
         if (process == null) {
             start();
         }
-        OutputStream input = process.getOutputStream();
+        OutputStream input = process.stdin();
         BufferedReader output = answers;
         boolean last = readsToTheEnd;
         CompletableFuture<String> asked =
@@ -116,7 +117,7 @@ final class RewardProgram implements AutoCloseable {
         long allowedNs = Math.max(limit.toNanos(), SLOWEST_FACTOR * slowestNs);
         long askedNs = System.nanoTime();
         long heardNs = askedNs;
-        long lines = lastWords.count();
+        long lines = process.errorLines();
         while (true) {
             try {
                 String answer = asked.get(BEAT_MS, TimeUnit.MILLISECONDS);
@@ -124,8 +125,8 @@ final class RewardProgram implements AutoCloseable {
                 return answer;
             } catch (TimeoutException e) {
                 tell(working);
-                if (lastWords.count() != lines) {
-                    lines = lastWords.count();
+                if (process.errorLines() != lines) {
+                    lines = process.errorLines();
                     heardNs = System.nanoTime();
                 } else if (System.nanoTime() - heardNs > allowedNs) {
                     readsToTheEnd = !readsToTheEnd;
@@ -184,34 +185,26 @@ final class RewardProgram implements AutoCloseable {
             NodeTokens.removeFrom(builder.environment());
         }
         try {
-            process = builder.start();
+            process = ChildProcess.start(builder);
         } catch (IOException e) {
             throw new IOException("it cannot be started: " + e.getMessage(), e);
         }
         proven = false;
-        answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        lastWords = new OutputTail();
-        thread.execute(lastWords.of(process.getErrorStream()));
+        answers = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
     }
 
-    private String exitCode() {
-        try {
-            return process.waitFor(1, TimeUnit.SECONDS) ? ", exit code " + process.exitValue() : "";
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return "";
-        }
+    private String exitCode() throws InterruptedIOException {
+        return process.waitFor(Duration.ofSeconds(1)) ? ", exit code " + process.waitFor() : "";
     }
 
     private String said() {
-        String words = lastWords == null ? "" : lastWords.text();
+        String words = process == null ? "" : process.tail();
         return words.isEmpty() ? "" : "; its last output: " + words;
     }
 
     private void end() {
         if (process != null) {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
+            process.kill();
             process = null;
         }
     }

@@ -1,14 +1,17 @@
 package org.steelworks.ops.lab.bench;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import org.steelworks.core.io.ChildProcess;
+import org.steelworks.ops.node.process.LogTail;
 
 /**
  * A child process that was run to its end, and the most memory that it and its descendants had in memory.
@@ -21,7 +24,7 @@ record ChildRun(String output, Map<Long, Long> peaks) {
     /** To find descendants all processes of the machine are looked at, and what is measured may need that core itself. */
     private static final int POLLS_PER_SEARCH = 10;
 
-    private static final int TAIL_CHARACTERS = 1_500;
+    private static final int TAIL_LINES = 10;
 
     /** Variables that the launcher sets for kernels of its own, and that a foreign program must not inherit. */
     private static final Set<String> LAUNCHER = Set.of(
@@ -50,33 +53,30 @@ record ChildRun(String output, Map<Long, Long> peaks) {
         builder.environment().keySet().removeAll(LAUNCHER);
         builder.environment().putAll(environment);
         builder.redirectOutput(out.toFile()).redirectError(log.toFile());
-        Process process;
+        ChildProcess process;
         try {
-            process = builder.start();
+            process = ChildProcess.start(builder);
         } catch (IOException e) {
             throw new BenchFailure(command.get(0) + " cannot be started: " + e.getMessage(), e);
         }
         Map<Long, Long> peaks = new HashMap<>();
-        try {
+        try (process) {
             List<ProcessHandle> descendants = List.of();
-            for (int poll = 0; !process.waitFor(POLL_MS, TimeUnit.MILLISECONDS); poll++) {
+            for (int poll = 0; !process.waitFor(Duration.ofMillis(POLL_MS)); poll++) {
                 if (poll % POLLS_PER_SEARCH == 0) {
-                    descendants = process.descendants().toList();
+                    descendants = process.handle().descendants().toList();
                 }
                 note(process.pid(), peaks);
                 descendants.forEach(each -> note(each.pid(), peaks));
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        } catch (InterruptedIOException e) {
             throw new BenchFailure("interrupted while " + command.get(0) + " ran", e);
-        } finally {
-            process.descendants().forEach(ProcessHandle::destroy);
-            process.destroy();
         }
         String written = Files.readString(out, StandardCharsets.UTF_8);
-        if (process.exitValue() != 0) {
-            throw new BenchFailure(command.get(0) + " ended with code " + process.exitValue() + ": "
-                    + tail(Files.readString(log, StandardCharsets.UTF_8)));
+        int code = process.waitFor();
+        if (code != 0) {
+            throw new BenchFailure(
+                    command.get(0) + " ended with code " + code + ": " + LogTail.read(log, 0, TAIL_LINES));
         }
         return new ChildRun(written, peaks);
     }
@@ -108,12 +108,5 @@ record ChildRun(String output, Map<Long, Long> peaks) {
         } catch (IOException e) {
             // it has ended since it was listed; what was read before counts
         }
-    }
-
-    private static String tail(String text) {
-        String stripped = text.strip();
-        return stripped.length() <= TAIL_CHARACTERS
-                ? stripped
-                : "…" + stripped.substring(stripped.length() - TAIL_CHARACTERS);
     }
 }

@@ -2,13 +2,14 @@ package org.steelworks.ops.lab.bench;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.jobs.machine.WorkerJvm;
 
 /** {@code steel serve} in a process of its own, on a free port of this machine. It ends with {@link #close}, and with this process. */
@@ -16,17 +17,18 @@ final class ServerProcess implements AutoCloseable {
     private static final long END_SECONDS = 10;
     private static final String ADDRESS = "API ";
 
-    private final Process process;
+    private final ChildProcess process;
     private final Thread atExit;
     private final String url;
 
-    private ServerProcess(Process process, Path log) throws IOException {
+    private ServerProcess(ChildProcess process, Path log) throws IOException {
         this.process = process;
         // Ctrl-C ends this process without a finally
-        this.atExit = new Thread(process::destroy, "end of the server");
+        this.atExit = new Thread(process::terminate, "end of the server");
         Runtime.getRuntime().addShutdownHook(atExit);
         try {
-            this.url = address(process.inputReader(StandardCharsets.UTF_8), log);
+            this.url =
+                    address(new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8)), log);
         } catch (IOException | RuntimeException e) {
             close();
             throw e;
@@ -44,7 +46,7 @@ final class ServerProcess implements AutoCloseable {
         builder.environment().putAll(WorkerJvm.environment(threads));
         // a key of the user's would be asked of us
         builder.environment().remove("STEEL_API_KEY");
-        return new ServerProcess(builder.start(), log);
+        return new ServerProcess(ChildProcess.start(builder), log);
     }
 
     private static String address(BufferedReader said, Path log) throws IOException {
@@ -68,20 +70,13 @@ final class ServerProcess implements AutoCloseable {
 
     /** Seconds that processors have worked for it so far. */
     double processorSeconds() {
-        return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
+        return process.handle().info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
     }
 
     @Override
     public void close() {
-        process.destroy();
-        try {
-            if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException e) {
-            process.destroyForcibly();
-            Thread.currentThread().interrupt();
-        }
+        process.terminate();
+        process.withDeadline(Duration.ofSeconds(END_SECONDS)).onExit().join();
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {

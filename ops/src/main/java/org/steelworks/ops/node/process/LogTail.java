@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The last lines of a log, to tell why a process ended. */
-final class LogTail {
+public final class LogTail {
     private static final int BYTES = 4096;
 
     private LogTail() {}
 
     /** At most {@code lines} last lines written behind byte {@code from}, joined with " | ". */
-    static String read(Path log, long from, int lines) {
+    public static String read(Path log, long from, int lines) {
         try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
             long start = Math.max(Math.min(from, file.length()), file.length() - BYTES);
             byte[] bytes = new byte[(int) (file.length() - start)];

@@ -2,6 +2,7 @@ package org.steelworks.ops.node.process;
 
 import java.io.IOException;
 import java.util.List;
+import org.steelworks.core.io.ChildProcess;
 
 /** Signals to processes of this machine. */
 public final class Signals {
@@ -22,17 +23,11 @@ public final class Signals {
         if (ProcessHandle.of(pid).isEmpty()) {
             return;
         }
-        Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(pid))
-                .redirectErrorStream(true)
-                .start();
-        try {
-            if (kill.waitFor() != 0 && ProcessHandle.of(pid).isPresent()) {
-                throw new IOException("process " + pid + " cannot be sent the signal " + signal
-                        + ": it belongs to another user; run this as that user or as root");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
+        ChildProcess kill = ChildProcess.start(
+                new ProcessBuilder("kill", "-" + signal, Long.toString(pid)).redirectErrorStream(true));
+        if (kill.waitFor() != 0 && ProcessHandle.of(pid).isPresent()) {
+            throw new IOException("process " + pid + " cannot be sent the signal " + signal
+                    + ": it belongs to another user; run this as that user or as root");
         }
     }
 }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.jobs.machine.CudaDevices;
 import org.steelworks.ops.jobs.machine.WorkerJvm;
 
@@ -66,7 +67,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     }
 
     /** Starts the process; its standard input stays open until this process ends or closes it. */
-    Process start() throws IOException {
+    ChildProcess start() throws IOException {
         Files.createDirectories(log.getParent());
         List<String> command = new ArrayList<>(arguments);
         command.addAll(1, WorkerJvm.limitC2(log.resolveSibling("." + log.getFileName() + ".compiler")));
@@ -74,7 +75,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        Process process = builder.start();
+        ChildProcess process = ChildProcess.start(builder);
         OomScore.raise(process.pid());
         return process;
     }

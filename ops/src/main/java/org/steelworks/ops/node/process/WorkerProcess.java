@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.gpu.tensor.DeviceFault;
@@ -17,14 +18,14 @@ public final class WorkerProcess {
     private static final int SIGTERM = 15;
     private static final int SIGINT = 2;
 
-    private final Process process;
+    private final ChildProcess process;
     private final WorkerCommand command;
     private final long logFrom;
     private final long incarnation;
     private final long startedNs;
     private final long memoryKills = MemoryKills.counted();
 
-    private WorkerProcess(Process process, WorkerCommand command, long logFrom, long incarnation, long startedNs) {
+    private WorkerProcess(ChildProcess process, WorkerCommand command, long logFrom, long incarnation, long startedNs) {
         this.process = process;
         this.command = command;
         this.logFrom = logFrom;
@@ -54,11 +55,11 @@ public final class WorkerProcess {
 
     /** Completes with the exit code once the process has ended. */
     CompletionStage<Integer> ended() {
-        return process.onExit().thenApply(Process::exitValue);
+        return process.onExit();
     }
 
     void kill() {
-        process.destroyForcibly();
+        process.kill();
     }
 
     /**

@@ -14,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -23,6 +22,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.jobs.machine.MachineText;
@@ -177,18 +177,13 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     }
 
     private List<NodeFigures.Device> devices() {
-        try {
-            Process process = new ProcessBuilder(SMI).redirectErrorStream(true).start();
-            process.getOutputStream().close();
-            if (!process.waitFor(SMI_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                return List.of();
-            }
-            return MachineText.devices(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        ProcessBuilder query = new ProcessBuilder(SMI).redirectErrorStream(true);
+        try (ChildProcess process = ChildProcess.start(query)) {
+            process.stdin().close();
+            return process.waitFor(Duration.ofSeconds(SMI_SECONDS))
+                    ? MachineText.devices(new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8))
+                    : List.of();
         } catch (IOException e) {
-            return List.of();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
             return List.of();
         }
     }

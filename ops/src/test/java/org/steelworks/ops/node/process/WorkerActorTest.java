@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -32,6 +31,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -49,7 +49,7 @@ class WorkerActorTest {
 
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<SlotStatus> history = new ConcurrentLinkedQueue<>();
-    private final List<Process> started = new ArrayList<>();
+    private final List<ChildProcess> started = new ArrayList<>();
     private final KeptWorkers kept = new KeptWorkers();
     private ActorTestKit kit;
     private ActorRef<WorkerSupervisor.Command> supervisor;
@@ -69,7 +69,7 @@ class WorkerActorTest {
         for (SlotStatus status : history) {
             ProcessHandle.of(status.pid()).ifPresent(ProcessHandle::destroyForcibly);
         }
-        started.forEach(Process::destroyForcibly);
+        started.forEach(ChildProcess::kill);
     }
 
     private void supervise(String... flags) {
@@ -461,27 +461,27 @@ class WorkerActorTest {
     void shouldKeepTheInputOpenSoThatOnlyItsEndEndsTheProcess() throws Exception {
         WorkerSettings settings = new WorkerSettings(
                 "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
-        Process child =
+        ChildProcess child =
                 WorkerCommand.of(settings, WORKER, 5, 1, "pekko://x/user/inbox").start();
         started.add(child);
         await().atMost(DEADLINE).until(() -> log().contains("--incarnation 5"));
         assertThat(child.isAlive()).isTrue();
 
-        child.getOutputStream().close();
+        child.stdin().close();
 
-        assertThat(child.waitFor(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(child.exitValue()).isZero();
+        assertThat(child.waitFor(Duration.ofSeconds(30))).isTrue();
+        assertThat(child.waitFor()).isZero();
     }
 
     @Test
     void shouldStartNothingBeforeTheProcessesOfAnEarlierLifeAreGone() throws Exception {
         WorkerSettings settings = new WorkerSettings(
                 "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
-        Process old =
+        ChildProcess old =
                 WorkerCommand.of(settings, WORKER, 5, 1, "pekko://x/user/inbox").start();
         started.add(old);
         new PidFile(folder).started(0, old.pid());
-        assertThat(new PidFile(folder).alive()).containsExactly(old.toHandle());
+        assertThat(new PidFile(folder).alive()).containsExactly(old.handle());
 
         supervise();
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.ChildProcess;
 
 class WorkerCommandTest {
     private static int adjustment(long pid) throws IOException {
@@ -24,12 +25,13 @@ class WorkerCommandTest {
         Path program = Files.writeString(dir.resolve("java"), "#!/bin/sh\nexec cat\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
 
-        Process worker = new WorkerCommand(List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
+        ChildProcess worker =
+                new WorkerCommand(List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
         try {
             assertThat(adjustment(worker.pid())).isEqualTo(Math.min(1000, node + 500));
             assertThat(adjustment(ProcessHandle.current().pid())).isEqualTo(node);
         } finally {
-            worker.destroyForcibly();
+            worker.kill();
         }
     }
 }
