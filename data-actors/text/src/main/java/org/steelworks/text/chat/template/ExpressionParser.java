@@ -15,7 +15,7 @@ import org.steelworks.text.chat.template.value.Written;
 
 /**
  * Reads expressions. One method for each strength of binding, the weakest first. What is chained is a list and no tree, so
- * that only brackets nest.
+ * that only brackets and conditions nest.
  */
 final class ExpressionParser {
     private static final Set<String> COMPARISONS = Set.of("==", "!=", "<", "<=", ">", ">=", "in");
@@ -57,7 +57,13 @@ final class ExpressionParser {
     Expression one() {
         at.enter();
         Expression value = or();
-        while (at.takesName("if")) {
+        int levels = 1;
+        for (boolean first = true; at.takesName("if"); first = false) {
+            if (!first) {
+                // Each further condition encloses the expression before it.
+                at.enter();
+                levels++;
+            }
             Expression condition = or();
             Expression then = value;
             Expression otherwise = at.takesName("else")
@@ -66,7 +72,9 @@ final class ExpressionParser {
                             new Undefined("the expression has no value, for its condition is false and it has no else");
             value = scope -> (Values.isTrue(condition.in(scope)) ? then : otherwise).in(scope);
         }
-        at.leave();
+        for (int i = 0; i < levels; i++) {
+            at.leave();
+        }
         return value;
     }
 

@@ -129,6 +129,7 @@ class JinjaTemplateTest {
         "a(,)",
         "1 | trim(,)",
         "1 if 1 else,",
+        "1 if,",
         "1 ~ 1 * 1 ** - (,)",
         "{% if 1 %},{% endif %}"
     })
