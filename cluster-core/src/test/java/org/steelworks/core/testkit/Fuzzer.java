@@ -16,15 +16,20 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Has Jazzer search, guided by coverage, for an input that a reader is not up to, in a process with a capped heap. The first byte of
- * an input chooses the reader. It tries a fixed number of inputs, or runs for {@code -Dsteel.fuzz.seconds=N}.
+ * an input chooses the reader. It tries a fixed number of inputs, or runs for {@code -Dsteel.fuzz.seconds=N}. It continues after a finding.
  */
 public final class Fuzzer {
     private static final int ORDINARY_INPUTS = 1_000;
     private static final int PATIENCE_SECONDS = 300;
     private static final int SHOWN_CHARACTERS = 6_000;
     private static final String GUIDES = "org.steelworks.**:com.esotericsoftware.kryo.**";
+    private static final int MAX_FINDINGS = 50;
+    private static final String FINDING = "== Java Exception";
     private static final String CORPUS = "corpus";
     private static final String TEST = "steel.fuzz.test";
+
+    /** The property with a pattern for the names of the readers to fuzz, in tests that name their readers. */
+    public static final String ONLY = "steel.fuzz.only";
 
     /** In the fuzzer's process. */
     private static final List<WrongInputs> READERS = new ArrayList<>();
@@ -46,8 +51,8 @@ public final class Fuzzer {
             String said = Files.readString(log, ISO_8859_1);
             List<String> done =
                     said.lines().filter(line -> line.contains("\tDONE ")).toList();
-            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty()) {
-                int found = Math.max(said.indexOf("== Java Exception"), said.indexOf("ERROR: libFuzzer"));
+            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty() || said.contains(FINDING)) {
+                int found = Math.max(said.indexOf(FINDING), said.indexOf("ERROR: libFuzzer"));
                 throw new AssertionError(
                         said.substring(found >= 0 ? found : Math.max(0, said.length() - SHOWN_CHARACTERS)));
             }
@@ -67,8 +72,10 @@ public final class Fuzzer {
         }
         command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (seconds > 0 ? 4 : 1)));
         command.addAll(List.of("-Djdk.attach.allowAttachSelf=true", "-D" + TEST + "=" + test.getName()));
+        command.add("-D" + ONLY + "=" + System.getProperty(ONLY, ".*"));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
         command.add("--target_class=" + Fuzzer.class.getName());
+        command.add("--keep_going=" + MAX_FINDINGS);
         command.addAll(List.of("--instrumentation_includes=" + GUIDES, "--custom_hook_includes=" + GUIDES));
         // patterns in a recipe are meant to be patterns
         command.add("--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexInjection");

@@ -1,5 +1,6 @@
 package org.steelworks.data.read;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.ZstdOutputStream;
@@ -9,11 +10,14 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorOutputStream;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -22,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.Fuzzer;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.WrongInputs;
 import org.steelworks.data.read.format.RawFormat;
@@ -58,6 +63,9 @@ class WrongRawFileTest implements Fuzzed {
             + "WARC/1.1\r\nWARC-Type: response\r\nContent-Type: application/http\r\nContent-Length: 25\r\n\r\n"
             + "HTTP/1.1 200 OK\r\n\r\n<p>Tin\r\n\r\n";
 
+    /** A workbook whose XML is changed before it is zipped, since few changes of a zip file reach the XML parser. */
+    private static final String PARTS = "parts.xlsx";
+
     @TempDir
     Path folder;
 
@@ -80,7 +88,8 @@ class WrongRawFileTest implements Fuzzed {
                 "lines.jsonl.tar.gz",
                 "table.parquet",
                 "table.arrow",
-                "book.xlsx");
+                "book.xlsx",
+                PARTS);
     }
 
     @ParameterizedTest
@@ -93,14 +102,19 @@ class WrongRawFileTest implements Fuzzed {
     public List<WrongInputs> readers(Path folder) throws Exception {
         List<WrongInputs> all = new ArrayList<>();
         for (String name : names().toList()) {
-            all.add(inputs(folder, name));
+            if (name.matches(System.getProperty(Fuzzer.ONLY))) {
+                all.add(inputs(folder, name));
+            }
         }
         return all;
     }
 
     private static WrongInputs inputs(Path folder, String name) throws IOException {
         return new WrongInputs(
-                samples(name), null, MOST_MEMORY, input -> read(Files.write(folder.resolve(name), input), name));
+                samples(name),
+                null,
+                MOST_MEMORY,
+                input -> read(Files.write(folder.resolve(name), name.equals(PARTS) ? zipped(input) : input), name));
     }
 
     private static void read(Path file, String name) throws IOException {
@@ -126,13 +140,21 @@ class WrongRawFileTest implements Fuzzed {
         if (name.endsWith(".parquet")) {
             return List.of(
                     Files.readAllBytes(RecordSources.resource("text-snappy-v1.parquet")),
+                    Files.readAllBytes(RecordSources.resource("text-none-v1.parquet")),
+                    Files.readAllBytes(RecordSources.resource("nested-v1.parquet")),
+                    Files.readAllBytes(RecordSources.resource("nested-v2.parquet")),
+                    Files.readAllBytes(RecordSources.resource("tables/calls-json.parquet")),
                     Files.readAllBytes(RecordSources.resource("text-zstd-v2.parquet")),
                     Files.readAllBytes(RecordSources.resource("text-gzip-v2.parquet")));
         }
         if (name.endsWith(".arrow")) {
             return List.of(
                     Files.readAllBytes(RecordSources.resource("tables/types.feather")),
+                    Files.readAllBytes(RecordSources.resource("tables/saved/test/data-00000-of-00001.arrow")),
                     Files.readAllBytes(RecordSources.resource("tables/calls-json.feather")));
+        }
+        if (name.equals(PARTS)) {
+            return List.of(parts("tables/cells.xlsx"), parts("tables/inline.xlsx"));
         }
         if (name.endsWith(".xlsx")) {
             return List.of(Files.readAllBytes(RecordSources.resource("tables/cells.xlsx")));
@@ -171,5 +193,36 @@ class WrongRawFileTest implements Fuzzed {
             }
             default -> out;
         };
+    }
+
+    /** The names and contents of a workbook's parts, each followed by a zero byte. */
+    private static byte[] parts(String workbook) throws IOException {
+        ByteArrayOutputStream parts = new ByteArrayOutputStream();
+        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(RecordSources.resource(workbook)))) {
+            for (ZipEntry part = zip.getNextEntry(); part != null; part = zip.getNextEntry()) {
+                if (!part.getName().matches("docProps/.*|xl/theme/.*")) {
+                    parts.write((part.getName() + "\0").getBytes(UTF_8));
+                    zip.transferTo(parts);
+                    parts.write(0);
+                }
+            }
+        }
+        return parts.toByteArray();
+    }
+
+    private static byte[] zipped(byte[] parts) throws IOException {
+        String[] fields = new String(parts, ISO_8859_1).split("\0");
+        Set<String> names = new HashSet<>();
+        ByteArrayOutputStream workbook = new ByteArrayOutputStream();
+        try (ZipOutputStream zip = new ZipOutputStream(workbook)) {
+            zip.setLevel(0);
+            for (int i = 0; i + 1 < fields.length; i += 2) {
+                if (fields[i].length() < 1000 && names.add(fields[i])) {
+                    zip.putNextEntry(new ZipEntry(fields[i]));
+                    zip.write(fields[i + 1].getBytes(ISO_8859_1));
+                }
+            }
+        }
+        return workbook.toByteArray();
     }
 }

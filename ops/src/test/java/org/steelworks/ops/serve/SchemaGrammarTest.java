@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.text.grammar.Automaton;
 import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
@@ -67,9 +67,8 @@ class SchemaGrammarTest {
         return new Automaton(new SchemaCompiler().compile(read(schema)), TRIE);
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
+    static Stream<String> schemas() {
+        return Stream.of(
                 "{'type':'object'}",
                 "{'prefixItems':[{'format':'ipv4'},{'format':'ipv6'},{'format':'duration'},{'format':'time'}],'minItems':4,'items':false}",
                 "{'format':'uri','minLength':1,'maxLength':30}",
@@ -99,8 +98,11 @@ class SchemaGrammarTest {
                 "{'$defs':{'P':{'properties':{'a':{'const':[1]},'b':false,'c':{'type':'integer'}},'required':['d']}},"
                         + "'properties':{'p':{'anyOf':[{'$ref':'#/$defs/P'},{'type':'null'}]}},'required':['p']}",
                 "{'oneOf':[{'type':'object','properties':{'k':{'const':1}},'required':['k']},"
-                        + "{'type':'object','properties':{'k':{'const':2}},'required':['k']}]}"
-            })
+                        + "{'type':'object','properties':{'k':{'const':2}},'required':['k']}]}");
+    }
+
+    @ParameterizedTest
+    @MethodSource("schemas")
     void shouldGenerateOnlyValidTexts(String schema) throws IOException {
         JsonSchema validator = JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012)
                 .getSchema(

@@ -1,0 +1,81 @@
+package org.steelworks.ops.serve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.steelworks.core.testkit.Fuzzed;
+import org.steelworks.core.testkit.SeedExtension;
+import org.steelworks.core.testkit.WrongInputs;
+import org.steelworks.text.grammar.Automaton;
+import org.steelworks.text.grammar.RefusedSchema;
+import org.steelworks.text.grammar.SchemaCompiler;
+import org.steelworks.text.grammar.TokenTrie;
+
+/** Any JSON Schema is refused, or gives a grammar in which an unfinished answer can continue. */
+@ExtendWith(SeedExtension.class)
+class WrongSchemaTest implements Fuzzed {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final TokenTrie BYTES = new TokenTrie(
+            IntStream.range(0, 256).mapToObj(value -> new byte[] {(byte) value}).toList());
+    private static final int ANSWER_BYTES = 16;
+    private static final long MAX_MEMORY = 1L << 30;
+
+    @Test
+    void shouldCompileOrRefuseAnySchema(Random random) throws Exception {
+        for (WrongInputs reader : readers(null)) {
+            reader.give(200, random);
+        }
+    }
+
+    @Override
+    public List<WrongInputs> readers(Path folder) {
+        List<byte[]> schemas = SchemaGrammarTest.schemas()
+                .map(schema -> schema.replace('\'', '"').getBytes(UTF_8))
+                .toList();
+        List<byte[]> patterns = Stream.of(
+                        "^(s3|mailto):[^a-c\\s]+?$", "(?:\\d{2,4}\\.)*\\u00e9\\x41\\w?", "^(?<a>.{3})[\\]-]$")
+                .map(pattern -> pattern.getBytes(UTF_8))
+                .toList();
+        return List.of(
+                new WrongInputs(schemas, RefusedSchema.class, MAX_MEMORY, WrongSchemaTest::read),
+                new WrongInputs(
+                        patterns,
+                        RefusedSchema.class,
+                        MAX_MEMORY,
+                        input -> answer(JSON.createObjectNode().put("pattern", new String(input, UTF_8)))));
+    }
+
+    private static void read(byte[] input) {
+        JsonNode schema;
+        try {
+            schema = JSON.readTree(input);
+        } catch (IOException notJson) {
+            // The server refuses such a request before it looks for a schema.
+            return;
+        }
+        answer(schema);
+    }
+
+    private static void answer(JsonNode schema) {
+        Automaton automaton = new Automaton(new SchemaCompiler().compile(schema), BYTES);
+        Automaton.State state = automaton.start();
+        Random random = new Random(1);
+        for (int i = 0; i < ANSWER_BYTES && !state.canEnd(); i++) {
+            int[] allowed = automaton.tokens(state).stream().toArray();
+            assertThat(allowed).isNotEmpty();
+            state = automaton
+                    .after(state, new byte[] {(byte) allowed[random.nextInt(allowed.length)]})
+                    .orElseThrow();
+        }
+    }
+}
