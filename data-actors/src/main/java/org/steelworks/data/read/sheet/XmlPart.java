@@ -9,6 +9,7 @@ import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import org.apache.commons.io.input.ProxyInputStream;
 import org.steelworks.data.read.record.DamagedInput;
 
 /** One XML file of a workbook as a stream of elements. Ignores namespaces and loads no entities. Not thread-safe. */
@@ -19,10 +20,29 @@ final class XmlPart implements Closeable {
     /** Excel allows 32,767 characters in a cell. Other writers allow more. */
     private static final int LONGEST_CELL = 16 << 20;
 
+    /** The parser holds a whole tag, comment or CDATA section in memory. It delivers other text in pieces. */
+    private static final int MAX_EVENT_BYTES = 16 << 20;
+
     private final String name;
     private final InputStream in;
     private final XMLStreamReader xml;
     private int depth;
+    private long eventBytes;
+
+    /** Fails when the parser reads too much for one event. */
+    private final class LimitedInput extends ProxyInputStream {
+        LimitedInput(InputStream part) {
+            super(part);
+        }
+
+        @Override
+        protected void afterRead(int bytes) throws IOException {
+            eventBytes += Math.max(0, bytes);
+            if (eventBytes > MAX_EVENT_BYTES) {
+                throw damaged();
+            }
+        }
+    }
 
     XmlPart(String name, InputStream in) throws IOException {
         this.name = name;
@@ -35,7 +55,7 @@ final class XmlPart implements Closeable {
         factory.setProperty(LIMITS + "maxGeneralEntitySizeLimit", "0");
         factory.setProperty(LIMITS + "maxElementDepth", "100");
         try {
-            this.xml = factory.createXMLStreamReader(in);
+            this.xml = factory.createXMLStreamReader(new LimitedInput(in));
         } catch (XMLStreamException e) {
             in.close();
             throw damaged();
@@ -110,6 +130,7 @@ final class XmlPart implements Closeable {
     }
 
     private int advance() throws DamagedInput {
+        eventBytes = 0;
         try {
             int event = xml.hasNext() ? xml.next() : XMLStreamConstants.END_DOCUMENT;
             depth += event == XMLStreamConstants.START_ELEMENT ? 1 : event == XMLStreamConstants.END_ELEMENT ? -1 : 0;
@@ -121,6 +142,10 @@ final class XmlPart implements Closeable {
     }
 
     DamagedInput damaged() {
+        if (eventBytes > MAX_EVENT_BYTES) {
+            return new DamagedInput("the workbook's part " + name + " has an XML tag, comment or section of more than "
+                    + (MAX_EVENT_BYTES >> 20) + " MiB; save the table as CSV");
+        }
         return Workbook.damaged("its part " + name + " is invalid");
     }
 

@@ -242,4 +242,16 @@ class RowFileTest {
         assertThatThrownBy(() -> csv("version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"))
                 .hasMessageContaining("git lfs pull");
     }
+
+    @ParameterizedTest
+    @CsvSource({"<w><!--,--></w>", "<w a=\",\"/>", "<w><![CDATA[,]]></w>"})
+    void shouldRefuseXmlThatTheParserWouldHoldInMemory(String before, String after) throws IOException {
+        Path book = folder.resolve("long.xlsx");
+        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(book))) {
+            zip.putNextEntry(new ZipEntry("xl/workbook.xml"));
+            zip.write((before + "a".repeat(17 << 20) + after).getBytes(UTF_8));
+        }
+        assertThatThrownBy(() -> rows(book))
+                .hasMessageContainingAll("long.xlsx", "xl/workbook.xml", "more than 16 MiB");
+    }
 }
