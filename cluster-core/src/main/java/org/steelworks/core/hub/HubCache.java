@@ -5,10 +5,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Where {@code huggingface_hub} keeps downloaded models under an environment, and which of them are there. Asks no hub. */
 public record HubCache(Map<String, String> environment) {
+    private static final Pattern VARIABLE = Pattern.compile("\\$(?:(\\w+)|\\{([^}]*)})");
+
     /** The cache of this process. */
     public static HubCache ofProcess() {
         return new HubCache(System.getenv());
@@ -22,7 +27,7 @@ public record HubCache(Map<String, String> environment) {
                 .findFirst();
     }
 
-    /** The same as an absolute path. */
+    /** The same as an absolute path. A leading {@code ~} and variables that are set are expanded. */
     public Optional<Path> path(String... names) {
         return first(names).map(this::expanded);
     }
@@ -30,9 +35,15 @@ public record HubCache(Map<String, String> environment) {
     private Path expanded(String path) {
         String user = first("HOME").orElseGet(() -> System.getProperty("user.home"));
         boolean inHome = path.equals("~") || path.startsWith("~/");
-        return Path.of(inHome ? user + path.substring(1) : path)
+        return Path.of(VARIABLE.matcher(inHome ? user + path.substring(1) : path)
+                        .replaceAll(this::value))
                 .toAbsolutePath()
                 .normalize();
+    }
+
+    private String value(MatchResult variable) {
+        String name = variable.group(variable.group(1) == null ? 2 : 1);
+        return Matcher.quoteReplacement(environment.getOrDefault(name, variable.group()));
     }
 
     /** The folder with the token, and by default with the downloads. */

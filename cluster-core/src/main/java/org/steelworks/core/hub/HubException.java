@@ -19,16 +19,31 @@ public final class HubException extends IOException {
     private final Kind kind;
     private final String reason;
     private final String advice;
+    private final boolean temporary;
 
     /**
      * @param reason a clause that begins in lower case
      * @param advice a clause in the imperative that begins in lower case
      */
     public HubException(Kind kind, String reason, String advice) {
+        this(kind, reason, advice, false);
+    }
+
+    private HubException(Kind kind, String reason, String advice, boolean temporary) {
         super(reason + "; " + advice);
+        this.temporary = temporary;
         this.kind = kind;
         this.reason = reason;
         this.advice = advice;
+    }
+
+    /** The same failure, as one that a later request may not have. */
+    public HubException asTemporary() {
+        return new HubException(kind, reason, advice, true);
+    }
+
+    public boolean isTemporary() {
+        return temporary;
     }
 
     public Kind kind() {

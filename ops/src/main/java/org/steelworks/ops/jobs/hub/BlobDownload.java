@@ -20,7 +20,7 @@ import org.steelworks.ops.jobs.hub.HubHttp.Response;
 import org.steelworks.ops.jobs.hub.HubHttp.Transient;
 
 /**
- * Downloads one file into its blob. The bytes go to {@code BLOB.incomplete}, which a later attempt continues. The blob gets
+ * Downloads one file into its blob. The bytes go to one of its {@link PartialFiles}, which a later attempt continues. The blob gets
  * its name only after size and checksum are verified. Not thread-safe.
  */
 final class BlobDownload {
@@ -35,7 +35,8 @@ final class BlobDownload {
     private final RemoteFile file;
     private final HubProgress progress;
     private final LongConsumer written;
-    private final Path partial;
+    private final PartialFiles partials;
+    private Path partial;
 
     /** @param written hears how many of the file's bytes are on the disk */
     BlobDownload(
@@ -51,27 +52,43 @@ final class BlobDownload {
         this.file = file;
         this.progress = progress;
         this.written = written;
-        this.partial = cache.partial(file);
+        this.partials = new PartialFiles(cache.blob(file));
     }
 
     /** @throws IOException a {@link HubException} for a failure of the hub, any other for one of the disk */
     void run() throws IOException {
         BlobLock lock = lock();
         try (lock) {
-            if (cache.hasBlob(file)) {
+            for (boolean first = true; !cache.hasBlob(file); first = false) {
+                partial = partials.resume();
+                if (first) {
+                    // Only once, so that two downloads without a working lock cannot keep deleting each other's files.
+                    partials.deleteExcept(partial);
+                }
+                try {
+                    complete();
+                } catch (IOException e) {
+                    boolean takenOver = !(e instanceof HubException) && Files.notExists(partial);
+                    if (!takenOver) {
+                        throw e;
+                    }
+                }
+            }
+            partials.deleteExcept(cache.blob(file));
+        }
+    }
+
+    private void complete() throws IOException {
+        // the bytes of an earlier attempt may be what is wrong, so a mismatch gets one fresh attempt
+        for (int attempt = 0; attempt < 2; attempt++) {
+            transfer();
+            if (verified()) {
+                Files.move(partial, cache.blob(file), StandardCopyOption.ATOMIC_MOVE);
                 return;
             }
-            Files.createDirectories(partial.getParent());
-            // the bytes of an earlier attempt may be what is wrong, so a mismatch gets one fresh attempt
-            for (int attempt = 0; attempt < 2; attempt++) {
-                transfer();
-                if (verified()) {
-                    Files.move(partial, cache.blob(file), StandardCopyOption.ATOMIC_MOVE);
-                    return;
-                }
-                Files.delete(partial);
-            }
+            Files.write(partial, new byte[0]);
         }
+        Files.delete(partial);
         throw new HubException(
                 HubException.Kind.FAILED,
                 file.name() + " arrived twice with another size or checksum than the hub states, and was discarded",
@@ -89,7 +106,7 @@ final class BlobDownload {
             if (seen < 0) {
                 progress.note("Waiting for another process that downloads " + file.name());
             }
-            long size = partial.toFile().length();
+            long size = partials.longest().toFile().length();
             if (size != seen) {
                 seen = size;
                 seenNs = System.nanoTime();
@@ -105,7 +122,7 @@ final class BlobDownload {
     }
 
     private void transfer() throws IOException {
-        try (FileChannel out = FileChannel.open(partial, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        try (FileChannel out = FileChannel.open(partial, StandardOpenOption.WRITE)) {
             Retries retries = new Retries(settings, progress);
             long furthest = out.size();
             while (out.size() < file.size()) {

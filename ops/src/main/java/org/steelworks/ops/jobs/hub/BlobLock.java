@@ -15,7 +15,9 @@ import java.util.Optional;
  * file locks apart from those. It also excludes other threads, and it ends with its process.
  */
 final class BlobLock implements AutoCloseable {
-    private static final int O_RDWR_CLOEXEC = 2 | 0x80000;
+    private static final int O_RDONLY_CLOEXEC = 0x80000;
+    private static final int O_RDWR_CLOEXEC = 2 | O_RDONLY_CLOEXEC;
+    private static final int GROUP_WRITABLE = 0664;
     private static final int LOCK_EX_NB = 2 | 4;
     private static final int EWOULDBLOCK = 11;
     private static final Libc LIBC = Native.load("c", Libc.class);
@@ -24,6 +26,8 @@ final class BlobLock implements AutoCloseable {
         int open(String path, int flags) throws LastErrorException;
 
         int flock(int descriptor, int operation) throws LastErrorException;
+
+        int fchmod(int descriptor, int mode);
 
         int close(int descriptor);
     }
@@ -37,16 +41,20 @@ final class BlobLock implements AutoCloseable {
     /** Takes the lock; empty where somebody else has it. */
     static Optional<BlobLock> tryTake(Path file) throws IOException {
         Files.createDirectories(file.getParent());
-        Files.write(file, new byte[0], StandardOpenOption.CREATE);
+        if (!Files.exists(file)) {
+            Files.write(file, new byte[0], StandardOpenOption.CREATE);
+        }
         BlobLock lock;
         try {
-            lock = new BlobLock(LIBC.open(file.toString(), O_RDWR_CLOEXEC));
+            lock = new BlobLock(LIBC.open(file.toString(), Files.isWritable(file) ? O_RDWR_CLOEXEC : O_RDONLY_CLOEXEC));
         } catch (LastErrorException e) {
             if (!Files.exists(file)) {
                 return Optional.empty();
             }
             throw new IOException(file + ": " + e.getMessage(), e);
         }
+        // The mode of huggingface_hub, for a group's cache. This has no effect on another user's file.
+        LIBC.fchmod(lock.descriptor, GROUP_WRITABLE);
         boolean held = false;
         try {
             held = lock.take(file);
@@ -66,7 +74,7 @@ final class BlobLock implements AutoCloseable {
         } catch (NoSuchFileException e) {
             return false;
         } catch (LastErrorException e) {
-            // on a file system without locks, two writers put the same bytes at the same offsets
+            // on a file system without locks, each download has its own partial file
             return e.getErrorCode() != EWOULDBLOCK;
         }
     }

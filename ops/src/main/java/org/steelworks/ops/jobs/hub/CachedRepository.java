@@ -17,7 +17,7 @@ import org.steelworks.core.io.Disk;
  * One repository in the cache, in the layout of {@code huggingface_hub}. Safe for several threads and processes.
  *
  * <pre>
- * models--OWNER--NAME/blobs/CHECKSUM[.incomplete]
+ * models--OWNER--NAME/blobs/CHECKSUM[.steel-ID.incomplete]
  *                    /snapshots/COMMIT/FILE    a link to its blob
  *                    /.no_exist/COMMIT/FILE    empty; the commit has no such file
  *                    /refs/REVISION            the commit that a branch or tag last stood for
@@ -48,8 +48,9 @@ final class CachedRepository {
         return root.resolve("blobs").resolve(file.checksum());
     }
 
+    /** The longest unfinished download of a file. It may not exist. */
     Path partial(RemoteFile file) {
-        return root.resolve("blobs").resolve(file.checksum() + ".incomplete");
+        return new PartialFiles(blob(file)).longest();
     }
 
     Path lock(RemoteFile file) {

@@ -39,7 +39,7 @@ final class HubHttp {
 
         Transient(HubException failure, Duration retryAfter) {
             super(failure);
-            this.failure = failure;
+            this.failure = failure.asTemporary();
             this.retryAfter = retryAfter;
         }
     }
@@ -172,7 +172,7 @@ final class HubHttp {
                     "check the name, the network and the proxy settings, or set HF_ENDPOINT to a mirror");
             // a machine without a network is told so at once
             if (!answered && (!connected || e instanceof SocketTimeoutException)) {
-                throw failure;
+                throw e instanceof UnknownHostException ? failure : failure.asTemporary();
             }
             throw new Transient(failure, Duration.ZERO);
         }
@@ -227,15 +227,18 @@ final class HubHttp {
             return response;
         }
         try (response) {
-            String seconds = response.header("Retry-After").strip();
-            Duration wait = Duration.ofSeconds(seconds.matches("[0-9]{1,9}") ? Long.parseLong(seconds) : 0);
+            Duration wait = Retries.requested(
+                    response.header("Retry-After"), status == 429 ? response.header("RateLimit") : "");
             String later = "try again " + (wait.isZero() ? "later" : "in " + wait.toSeconds() + " s");
             throw new Transient(
                     status == 429
                             ? new HubException(
                                     Kind.FAILED,
                                     host(address) + " limits the rate of requests (HTTP 429)",
-                                    later + (hasToken() ? "" : ", or set HF_TOKEN for a higher limit"))
+                                    later
+                                            + (hasToken()
+                                                    ? ""
+                                                    : ", or " + settings.tokenAdvice() + " for a higher limit"))
                             : new HubException(
                                     Kind.FAILED,
                                     host(address) + " is not available (HTTP " + status + ")",

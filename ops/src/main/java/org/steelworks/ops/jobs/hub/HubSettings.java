@@ -22,6 +22,7 @@ import org.steelworks.core.hub.HubException.Kind;
  * @param firstPause before the first retry of a request; each further pause is twice as long
  */
 public record HubSettings(Map<String, String> environment, Duration firstPause) {
+    private static final String NO_TOKEN = "HF_HUB_DISABLE_IMPLICIT_TOKEN";
     private static final Duration STALL = Duration.ofSeconds(30);
 
     public HubSettings {
@@ -68,7 +69,11 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
     }
 
     boolean offline() {
-        String value = first("HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE").orElse("");
+        return isOn("HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE");
+    }
+
+    private boolean isOn(String... names) {
+        String value = first(names).orElse("");
         return Set.of("1", "ON", "YES", "TRUE").contains(value.toUpperCase(Locale.ROOT));
     }
 
@@ -91,6 +96,9 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
 
     /** The access token: that of the environment, or else the one that {@code hf auth login} stored. */
     Optional<String> token() throws HubException {
+        if (isOn(NO_TOKEN)) {
+            return Optional.empty();
+        }
         Optional<String> token = first("HF_TOKEN", "HUGGING_FACE_HUB_TOKEN");
         Path file = tokenFile();
         if (token.isEmpty() && Files.isRegularFile(file)) {
@@ -108,6 +116,11 @@ public record HubSettings(Map<String, String> environment, Duration firstPause) 
                     "copy it again into HF_TOKEN or " + file);
         }
         return token;
+    }
+
+    /** What to do so that a token is sent. */
+    String tokenAdvice() {
+        return isOn(NO_TOKEN) ? "unset " + NO_TOKEN + " and set HF_TOKEN" : "set HF_TOKEN";
     }
 
     /** How long a connection may be silent before it counts as broken. Total time has no limit. */

@@ -203,7 +203,8 @@ final class RemoteCommit {
         String code = response.header("X-Error-Code");
         int status = response.status();
         boolean denied = status == 401 || status == 403;
-        String token = http.hasToken() ? "check that your token (HF_TOKEN) is valid and may read it" : "set HF_TOKEN";
+        String token =
+                http.hasToken() ? "check that your token (HF_TOKEN) is valid and may read it" : settings.tokenAdvice();
         if (code.equals("GatedRepo")) {
             return new HubException(
                     Kind.DENIED,

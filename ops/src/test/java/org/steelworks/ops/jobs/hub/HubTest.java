@@ -8,9 +8,12 @@ import static org.steelworks.ops.jobs.hub.LocalHub.NAME;
 import static org.steelworks.ops.jobs.hub.LocalHub.SECOND;
 import static org.steelworks.ops.jobs.hub.LocalHub.WEIGHTS;
 
+import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +86,14 @@ class HubTest {
     private void assertComplete(Path snapshot) {
         assertThat(snapshot.toFile().list()).containsExactlyInAnyOrderElementsOf(files.keySet());
         files.forEach((name, bytes) -> assertThat(snapshot.resolve(name)).hasBinaryContent(bytes));
+    }
+
+    private File[] partialFiles() {
+        return partial.getParent().toFile().listFiles((parent, name) -> name.endsWith(".incomplete"));
+    }
+
+    private Path lockOfWeights() {
+        return folder.resolve("home/hub/.locks/models--acme--tiny/" + LocalHub.checksum(WEIGHTS, weights) + ".lock");
     }
 
     private List<String> rangesOfWeights() {
@@ -235,8 +246,10 @@ class HubTest {
     void waitsOutARateLimitOrSaysHowLongItLasts() throws IOException {
         server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "0");
         refused(NAME).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "300");
-        refused(NAME).hasMessageContaining("try again in 300 s");
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
+        refused(NAME).hasMessageContaining("try again in 900 s");
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=600, \"day\";r=5;t=9000");
+        refused(NAME).hasMessageContaining("try again in 601 s");
         AtomicInteger requests = new AtomicInteger();
         server.fault =
                 exchange -> requests.getAndIncrement() % 3 == 0 && LocalHub.refuse(exchange, 429, "Retry-After", "0");
@@ -270,7 +283,9 @@ class HubTest {
         server.fault = exchange -> server.asksForWeights(exchange)
                 && LocalHub.send(exchange, weights, exchange.getRequestHeaders().containsKey("Range") ? 0 : 1000);
         refused(NAME).hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
-        assertThat(partial).hasSize(1000);
+        assertThat(partialFiles()).extracting(File::length).containsExactly(1000L);
+        refused(NAME);
+        assertThat(partialFiles()).hasSize(1);
         refused(NAME + "@" + FIRST, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
 
         server.fault = exchange -> false;
@@ -302,15 +317,14 @@ class HubTest {
         wrong[wrong.length - 1]++;
         server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, wrong, wrong.length);
         refused(NAME).hasMessageContaining("another size or checksum");
-        assertThat(partial).doesNotExist();
+        assertThat(partialFiles()).isEmpty();
         assertThat(repository.resolve("snapshots/" + FIRST + "/" + WEIGHTS)).doesNotExist();
     }
 
     @Test
-    void saysThatTheDiskIsFull() throws IOException {
-        Files.createDirectories(partial.getParent());
-        Files.createSymbolicLink(partial, Path.of("/dev/full"));
-        refused(NAME).hasMessageContainingAll("cannot be written", "No space left", "HF_HOME");
+    void saysThatTheCacheIsUnwritableOrFull() throws IOException {
+        Files.createDirectories(partial.resolveSibling(LocalHub.checksum(WEIGHTS, weights)));
+        refused(NAME).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
 
         server.style = Style.HEADERS;
         server.fault = exchange -> {
@@ -343,8 +357,7 @@ class HubTest {
 
     @Test
     void respectsTheLockOfAnotherProgram() throws Exception {
-        Path lock =
-                folder.resolve("home/hub/.locks/models--acme--tiny/" + LocalHub.checksum(WEIGHTS, weights) + ".lock");
+        Path lock = lockOfWeights();
         Files.createDirectories(lock.getParent());
         Process holder = new ProcessBuilder("flock", lock.toString(), "sh", "-c", "echo; cat").start();
         try {
@@ -362,6 +375,8 @@ class HubTest {
         "HOME, /u, /u/.cache/huggingface/hub",
         "XDG_CACHE_HOME, /x, /x/huggingface/hub",
         "HF_HOME, ~/hf, /home/u/hf/hub",
+        "HF_HOME, $HOME/hf, /home/u/hf/hub",
+        "HF_HUB_CACHE, ${HOME}2/$UNSET, /home/u2/$UNSET",
         "HF_HUB_CACHE, /c, /c"
     })
     void findsTheCacheWhereHuggingFaceHubDoes(String variable, String value, String cache) {
@@ -375,5 +390,63 @@ class HubTest {
             strings = {"model", "./a/b", "../b", "/a/b", "a/b/c", "a/c.json", "a--b/c", "a/b@../x", "a/b@", "a/b c"})
     void otherTextsArePaths(String text) {
         assertThat(HubName.parse(text)).isEmpty();
+    }
+
+    @Test
+    void waitsForAWholeWindowOfTheRateLimit() throws InterruptedException {
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=300");
+        FutureTask<Path> download = new FutureTask<>(() -> fetch(NAME));
+        Thread thread = new Thread(download);
+        thread.start();
+        Awaitility.await().until(() -> !notes.isEmpty() || download.isDone());
+        thread.interrupt();
+        thread.join();
+        assertThat(notes).singleElement().asString().endsWith("trying again in 301 s");
+        assertThatThrownBy(download::get).hasMessageContaining("the download was stopped");
+    }
+
+    @Test
+    void sendsNoTokenAfterTheUserOptedOut() throws IOException {
+        String[] variables = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
+        fetch(NAME, variables);
+        assertThat(server.seen).extracting(Seen::authorization).containsOnlyNulls();
+        refused("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
+    }
+
+    @Test
+    void anotherWriterCannotTruncateAVerifiedFile() throws IOException {
+        Files.createDirectories(partial.getParent());
+        try (RandomAccessFile other = new RandomAccessFile(partial.toFile(), "rw")) {
+            other.write(weights, 0, 1000);
+            Path snapshot = fetch(NAME);
+            other.setLength(0);
+            assertComplete(snapshot);
+        }
+        assertThat(rangesOfWeights()).containsExactly("bytes=1000-");
+        assertThat(partialFiles()).isEmpty();
+    }
+
+    @Test
+    void twoDownloadsSucceedWhereTheLockExcludesNobody() throws Exception {
+        FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
+        AtomicInteger requests = new AtomicInteger();
+        server.fault = exchange -> {
+            if (!server.asksForWeights(exchange) || requests.getAndIncrement() > 0) {
+                return false;
+            }
+            Files.delete(lockOfWeights());
+            other.run();
+            return LocalHub.send(exchange, new byte[weights.length], weights.length);
+        };
+        assertComplete(fetch(NAME));
+        assertComplete(other.get());
+        assertThat(partialFiles()).isEmpty();
+    }
+
+    @Test
+    void theGroupCanOpenALock() throws IOException {
+        fetch(NAME);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(lockOfWeights())))
+                .isEqualTo("rw-rw-r--");
     }
 }
