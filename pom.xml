@@ -41,14 +41,14 @@
     <conscrypt.version>2.9.0</conscrypt.version>
     <djl.version>0.35.1</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
-    <jackson.version>2.18.3</jackson.version>
+    <jackson.version>2.18.12</jackson.version>
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <parquet.version>1.15.2</parquet.version>
     <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.18</logback.version>
+    <logback.version>1.5.38</logback.version>
     <junit.version>5.12.2</junit.version>
-    <assertj.version>3.27.3</assertj.version>
+    <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.4.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -88,6 +88,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-core_2.13</artifactId><version>${pekko-http.version}</version></dependency>
 
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.14.1</version></dependency>
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-client</artifactId><version>${aeron.version}</version></dependency>
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-driver</artifactId><version>${aeron.version}</version></dependency>
@@ -108,7 +109,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>3.30.6</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.3.232</version></dependency>
-      <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>42.7.5</version></dependency>
+      <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>42.7.15</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>1.14.6</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>1.14.6</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>

@@ -17,8 +17,8 @@ jobs:
     timeout-minutes: 20
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 17, cache: maven}
       - run: mvn -B -ntp -T 1C spotless:check
       - run: mvn -B -ntp -T 1C -Dsteel.checks test-compile
@@ -28,8 +28,8 @@ jobs:
     timeout-minutes: 20
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 17, cache: maven}
       - run: ./steel test --quick
 
@@ -43,14 +43,14 @@ jobs:
       options: --privileged --init --shm-size=4g
     steps:
       - run: apt-get update && apt-get install -y ca-certificates curl git iproute2 maven openjdk-17-jdk-headless procps
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0}
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with: {node-version: 22}
       - run: git config --global --add safe.directory "$PWD"
       - run: ./steel test
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: full-logs
           path: |

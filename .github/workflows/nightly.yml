@@ -18,14 +18,14 @@ jobs:
       options: --privileged --init --shm-size=4g
     steps:
       - run: apt-get update && apt-get install -y ca-certificates curl git iproute2 maven openjdk-17-jdk-headless procps
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0}
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with: {node-version: 22}
       - run: git config --global --add safe.directory "$PWD"
       - run: ./steel test --long
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: long-logs
           path: |
@@ -38,7 +38,7 @@ jobs:
     timeout-minutes: 60
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 17, cache: maven}
       - run: ./steel test --cuda -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20
