@@ -20,7 +20,6 @@ import org.apache.parquet.format.DataPageHeaderV2;
 import org.apache.parquet.format.DictionaryPageHeader;
 import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.PageType;
-import org.apache.parquet.format.Util;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
@@ -84,6 +83,9 @@ final class ColumnPages implements PageReader {
             }
             DictionaryPageHeader dictionary = present(header.getDictionary_page_header());
             byte[] page = unpacked(header);
+            if (dictionary.getNum_values() > page.length) {
+                throw new DamagedInput("a page is damaged (its dictionary has more values than bytes)");
+            }
             return new DictionaryPage(
                     BytesInput.from(page), dictionary.getNum_values(), encoding(dictionary.getEncoding()));
         } catch (IOException e) {
@@ -185,7 +187,7 @@ final class ColumnPages implements PageReader {
             byte[] bytes = TableFooter.bytes(file, position, (int) Math.min(look, end - position));
             ByteArrayInputStream in = new ByteArrayInputStream(bytes);
             try {
-                PageHeader header = Util.readPageHeader(in);
+                PageHeader header = TableMetadata.read(in, new PageHeader());
                 position += bytes.length - in.available();
                 bytesRead += bytes.length - in.available();
                 return header;

@@ -14,7 +14,6 @@ import java.util.List;
 import org.apache.parquet.format.FieldRepetitionType;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.SchemaElement;
-import org.apache.parquet.format.Util;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
@@ -24,6 +23,9 @@ import org.steelworks.data.read.record.DamagedInput;
  */
 record TableFooter(FileMetaData metadata, List<Column> columns) {
     private static final int LONGEST = 64 << 20;
+
+    /** Levels of a column's type, which is read recursively. A list takes two. */
+    private static final int MAX_DEPTH = 200;
     /** Length of the footer, then the mark. */
     private static final int TAIL = 8;
 
@@ -75,7 +77,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
 
     private static TableFooter parsed(byte[] footer) throws DamagedInput {
         try {
-            FileMetaData metadata = Util.readFileMetaData(new ByteArrayInputStream(footer));
+            FileMetaData metadata = TableMetadata.read(new ByteArrayInputStream(footer), new FileMetaData());
             return new TableFooter(metadata, columns(metadata.getSchema()));
         } catch (IOException | RuntimeException e) {
             // The bytes are in memory: whatever the parser throws is a fault of the content.
@@ -90,7 +92,7 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
             SchemaElement element = schema.get(at);
             boolean isFlat = !element.isSetNum_children() || element.getNum_children() == 0;
             boolean once = element.getRepetition_type() != FieldRepetitionType.REPEATED;
-            int behind = behind(schema, at);
+            int behind = behind(schema, at, 1);
             columns.add(new Column(element.getName(), isFlat && once, List.copyOf(schema.subList(at, behind))));
             at = behind;
         }
@@ -98,12 +100,13 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
     }
 
     /** Place of the element behind the tree that begins at {@code at}: the schema is the tree, parents first. */
-    private static int behind(List<SchemaElement> schema, int at) {
-        int open = 1;
-        int next = at;
-        while (open > 0) {
-            SchemaElement element = schema.get(next++);
-            open += (element.isSetNum_children() ? element.getNum_children() : 0) - 1;
+    private static int behind(List<SchemaElement> schema, int at, int depth) {
+        if (depth > MAX_DEPTH) {
+            throw new IllegalArgumentException("a column has more than " + MAX_DEPTH + " levels");
+        }
+        int next = at + 1;
+        for (int child = 0; child < schema.get(at).getNum_children(); child++) {
+            next = behind(schema, next, depth + 1);
         }
         return next;
     }

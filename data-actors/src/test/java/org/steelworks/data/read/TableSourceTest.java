@@ -3,6 +3,7 @@ package org.steelworks.data.read;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.data.read.RecordSources.all;
 import static org.steelworks.data.read.RecordSources.problems;
 import static org.steelworks.data.read.RecordSources.resource;
@@ -10,13 +11,28 @@ import static org.steelworks.data.read.RecordSources.texts;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.CompressionCodec;
+import org.apache.parquet.format.DictionaryPageHeader;
+import org.apache.parquet.format.Encoding;
+import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.PageHeader;
+import org.apache.parquet.format.PageType;
+import org.apache.parquet.format.SchemaElement;
+import org.apache.parquet.format.Util;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -223,6 +239,45 @@ class TableSourceTest {
             assertThat(all(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS))
                     .as("byte %d", i)
                     .hasSizeLessThan(200);
+        }
+    }
+
+    private Path withFooter(byte[] footer) throws IOException {
+        ByteBuffer file = ByteBuffer.allocate(footer.length + 12).order(ByteOrder.LITTLE_ENDIAN);
+        file.put(Container.TABLE_MARK).put(footer).putInt(footer.length).put(Container.TABLE_MARK);
+        return Files.write(folder.resolve("footer.parquet"), file.array());
+    }
+
+    @Test
+    void shouldRefuseAFooterThatWouldExhaustMemoryOrStack() throws IOException {
+        byte[] listOfTwoBillion = HexFormat.of().parseHex("150219fcf0ffffff07");
+        byte[] nestedStructures = HexFormat.of().parseHex("1c".repeat(200_000));
+        List<SchemaElement> schema =
+                new ArrayList<>(Collections.nCopies(1000, new SchemaElement("a").setNum_children(1)));
+        schema.add(new SchemaElement("leaf"));
+        ByteArrayOutputStream deepSchema = new ByteArrayOutputStream();
+        Util.writeFileMetaData(new FileMetaData(1, schema, 0, List.of()), deepSchema);
+
+        assertThatThrownBy(() -> TableFooter.read(withFooter(listOfTwoBillion)))
+                .hasMessageContaining("invalid field or length");
+        assertThatThrownBy(() -> TableFooter.read(withFooter(nestedStructures)))
+                .hasMessageContaining("nested too deeply");
+        assertThatThrownBy(() -> TableFooter.read(withFooter(deepSchema.toByteArray())))
+                .hasMessageContaining("more than 200 levels");
+    }
+
+    @Test
+    void shouldRefuseADictionaryWithMoreValuesThanBytes() throws IOException {
+        ByteArrayOutputStream page = new ByteArrayOutputStream();
+        Util.writePageHeader(
+                new PageHeader(PageType.DICTIONARY_PAGE, 0, 0)
+                        .setDictionary_page_header(new DictionaryPageHeader(2_000_000_000, Encoding.PLAIN)),
+                page);
+        ColumnMetaData column =
+                new ColumnMetaData().setCodec(CompressionCodec.UNCOMPRESSED).setTotal_compressed_size(page.size());
+        try (FileChannel file = FileChannel.open(Files.write(folder.resolve("page"), page.toByteArray()))) {
+            assertThatThrownBy(new ColumnPages(file, column, 1000)::readDictionaryPage)
+                    .hasMessageContaining("more values than bytes");
         }
     }
 }

@@ -1,0 +1,28 @@
+package org.steelworks.data.read;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import org.apache.parquet.format.InterningProtocol;
+import shaded.parquet.org.apache.thrift.TBase;
+import shaded.parquet.org.apache.thrift.TException;
+import shaded.parquet.org.apache.thrift.protocol.TCompactProtocol;
+import shaded.parquet.org.apache.thrift.transport.TIOStreamTransport;
+
+/** Decodes Parquet's footers and page headers. The library's own methods allocate any length that a file declares. */
+final class TableMetadata {
+    private TableMetadata() {}
+
+    /** Fills and returns {@code structure}. No string or list may be longer than the input. */
+    static <T extends TBase<?, ?>> T read(ByteArrayInputStream in, T structure) throws IOException {
+        try {
+            structure.read(new InterningProtocol(
+                    new TCompactProtocol(new TIOStreamTransport(in), in.available(), in.available())));
+            return structure;
+        } catch (TException e) {
+            throw new IOException("it has an invalid field or length", e);
+        } catch (StackOverflowError e) {
+            // Thrift skips unknown fields recursively, and has only a process-wide limit for that.
+            throw new IOException("it is nested too deeply", e);
+        }
+    }
+}
