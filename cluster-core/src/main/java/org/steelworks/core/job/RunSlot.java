@@ -172,6 +172,8 @@ final class RunSlot {
         boolean withoutDataNodes = waiting.is(ReasonCode.FEED_AWAITS_NODES)
                 || waiting.is(ReasonCode.FEED_AWAITS_SHARDS)
                 || waiting.is(ReasonCode.NO_DATA_NODE);
-        return withoutWorkers || withoutDataNodes ? StartRule.Phase.WAITING : StartRule.Phase.WORKING;
+        return withoutWorkers || withoutDataNodes || waiting.is(ReasonCode.PREPARATION_QUEUED)
+                ? StartRule.Phase.WAITING
+                : StartRule.Phase.WORKING;
     }
 }

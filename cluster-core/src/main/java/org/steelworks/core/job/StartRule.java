@@ -13,7 +13,7 @@ final class StartRule {
     enum Phase {
         /** The run is about to be launched, or works towards its first progress. */
         WORKING,
-        /** The run only waits for workers, or for a node with its data. */
+        /** The run only waits for workers, for a node with its data, or for its turn to be prepared. */
         WAITING,
         /** The run has reported progress. */
         COMPLETE

@@ -22,6 +22,7 @@ public final class ExampleRows {
     private final Tokenizer tokenizer;
     private final Path out;
     private final RowScorer reference;
+    private final RowsProgress progress;
 
     /** Whether all training files go into one set. A mixture would interleave them, or draw them at random. */
     private final boolean joined;
@@ -35,11 +36,18 @@ public final class ExampleRows {
     /** The rows of a source on one side. */
     private record Part(ExamplesSpec.Source source, boolean isTrain, RowSink sink) {}
 
-    private ExampleRows(RowsRequest request, DataSpec.Order order, Tokenizer tokenizer, Path out, RowScorer reference) {
+    private ExampleRows(
+            RowsRequest request,
+            DataSpec.Order order,
+            Tokenizer tokenizer,
+            Path out,
+            RowScorer reference,
+            RowsProgress progress) {
         this.request = request;
         this.tokenizer = tokenizer;
         this.out = out;
         this.reference = reference;
+        this.progress = progress;
         this.joined = order != DataSpec.Order.PERMUTED
                 && ExamplesSpec.Source.concatenated(request.examples().train());
     }
@@ -52,9 +60,11 @@ public final class ExampleRows {
      * @param reference what pairs are compared with; null for other samples
      * @throws IOException that says which file and row is at fault and what to do
      */
-    public static RowsReport write(RowsRequest request, DataSpec.Order order, Path out, RowScorer reference)
+    public static RowsReport write(
+            RowsRequest request, DataSpec.Order order, Path out, RowScorer reference, RowsProgress progress)
             throws IOException {
-        return write(request, order, out, reference, Runtime.getRuntime().availableProcessors());
+        return write(
+                request, order, out, reference, progress, Runtime.getRuntime().availableProcessors());
     }
 
     /** How many rows the files have, examples or not; stops counting at a limit. */
@@ -82,10 +92,16 @@ public final class ExampleRows {
         }
     }
 
-    static RowsReport write(RowsRequest request, DataSpec.Order order, Path out, RowScorer reference, int threads)
+    static RowsReport write(
+            RowsRequest request,
+            DataSpec.Order order,
+            Path out,
+            RowScorer reference,
+            RowsProgress progress,
+            int threads)
             throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
-            ExampleRows rows = new ExampleRows(request, order, tokenizer, out, reference);
+            ExampleRows rows = new ExampleRows(request, order, tokenizer, out, reference, progress);
             try {
                 return rows.write(threads);
             } finally {
@@ -149,7 +165,7 @@ public final class ExampleRows {
             throws IOException {
         double share = request.examples().validationShare();
         long before = train.examples();
-        stream.forEach(files, tally, (file, outcome) -> {
+        stream.forEach(files, tally, progress, (file, outcome) -> {
             if (outcome instanceof Outcome.Used example) {
                 (QuestionHash.isHeldOut(example.question(), share) ? heldOut : train)
                         .add(example, new SourceFile.Source(name(files, file), example.line()));

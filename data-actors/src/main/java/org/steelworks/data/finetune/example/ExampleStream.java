@@ -47,11 +47,16 @@ final class ExampleStream {
 
     /** @param tally counts each row before {@code rows} receives it, and gets the notes about what is skipped */
     void forEach(ExampleFiles files, ExampleTally tally, Rows rows) throws IOException {
+        forEach(files, tally, RowsProgress.NONE, rows);
+    }
+
+    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, Rows rows) throws IOException {
         Function<RawLine, Outcome> coder = coders.apply(files.source().learn());
         String name = Path.of(files.source().path()).getFileName().toString();
         files.notes().forEach(tally::note);
         try (OrderedTasks<List<Outcome>> tasks = new OrderedTasks<>("examples", threads)) {
             for (Path path : files.paths()) {
+                progress.opening(path);
                 RowFile file = ExampleFiles.open(spec, path);
                 Batches batches = new Batches(
                         coder,
@@ -60,6 +65,7 @@ final class ExampleStream {
                             try {
                                 tally.add(name, path, outcome);
                                 rows.row(file, outcome);
+                                progress.rowDone();
                             } catch (IOException e) {
                                 throw new UncheckedIOException(e);
                             }

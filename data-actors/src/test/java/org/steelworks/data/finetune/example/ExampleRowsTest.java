@@ -156,10 +156,15 @@ class ExampleRowsTest {
                         .toArray(String[]::new));
         List<Integer> counts = new ArrayList<>();
         Path out = Files.createDirectory(folder.resolve("out"));
-        ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, (rows, count) -> {
-            counts.add(count);
-            return new double[count];
-        });
+        ExampleRows.write(
+                requests.of(file),
+                DataSpec.Order.PERMUTED,
+                out,
+                (rows, count) -> {
+                    counts.add(count);
+                    return new double[count];
+                },
+                RowsProgress.NONE);
         assertThat(counts).containsExactly(16, 16, 6);
     }
 
@@ -303,7 +308,7 @@ class ExampleRowsTest {
         List<byte[]> shards = new ArrayList<>();
         for (int threads : new int[] {1, 3}) {
             Path out = Files.createDirectory(folder.resolve("out" + threads));
-            ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, null, threads);
+            ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, null, RowsProgress.NONE, threads);
             shards.add(Files.readAllBytes(out.resolve("train-1/rows_0000000000.bin")));
         }
         assertThat(shards.get(0)).isEqualTo(shards.get(1));
@@ -319,7 +324,12 @@ class ExampleRowsTest {
 
     private RowsReport write(Path file) throws IOException {
         Path out = Files.createDirectory(folder.resolve("out"));
-        return ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, (rows, count) -> new double[] {0, 1});
+        return ExampleRows.write(
+                requests.of(file),
+                DataSpec.Order.PERMUTED,
+                out,
+                (rows, count) -> new double[] {0, 1},
+                RowsProgress.NONE);
     }
 
     private List<int[]> rows(String set, int length) throws IOException {

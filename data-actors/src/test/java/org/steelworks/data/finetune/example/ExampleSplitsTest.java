@@ -29,7 +29,8 @@ class ExampleSplitsTest {
 
     @Test
     void shouldTrainOnTheTrainSplitAndValidateOnTheValidationSplit() throws IOException {
-        RowsReport report = ExampleRows.write(requests.of(SAVED), DataSpec.Order.PERMUTED, folder, null);
+        RowsReport report =
+                ExampleRows.write(requests.of(SAVED), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE);
 
         assertThat(origins(SAVED)).containsExactly("trains on train", "validates on validation");
         assertThat(report.train()).extracting(RowsReport.RowSet::examples).containsExactly(2L);

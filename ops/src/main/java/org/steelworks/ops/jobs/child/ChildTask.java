@@ -24,5 +24,10 @@ public interface ChildTask<R> {
     /** What the task does, with the files that it reads, for error messages: {@code reading /data/chat.jsonl}. */
     String activity();
 
+    /** Whether a cancellation may kill the task. Otherwise it can be cancelled only while it is queued. */
+    default boolean killable() {
+        return true;
+    }
+
     R run(TaskProgress progress) throws IOException;
 }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.child;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
@@ -85,6 +86,18 @@ public final class ChildTasks {
     /** The same with a listener, which alone can cancel the task. The future completes only when the task has ended. */
     public <R> CompletableFuture<R> start(ChildTask<R> task, TaskListener listener) {
         return Futures.supply(work -> Daemons.start("steel-task", work), () -> run(task, listener));
+    }
+
+    /** Runs a task and keeps its process for further ones. Only this first task waits for its turn, so the caller limits its sessions. */
+    public <R> TaskSession<R> open(ChildTask<R> first) throws IOException {
+        return pools.isEmpty()
+                ? new TaskSession<>(run(first), null, null)
+                : pools.get(first.kind()).open(first);
+    }
+
+    static InterruptedIOException interrupted(ChildTask<?> task) {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException(task.activity() + " was interrupted");
     }
 
     static void requireWanted(ChildTask<?> task, TaskListener listener) {

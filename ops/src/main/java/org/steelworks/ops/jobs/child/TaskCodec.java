@@ -9,6 +9,7 @@ import com.esotericsoftware.kryo.serializers.JavaSerializer;
 import com.esotericsoftware.kryo.util.DefaultInstantiatorStrategy;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -59,9 +60,9 @@ final class TaskCodec {
         kryo.addDefaultSerializer(Throwable.class, new ThrowableSerializer());
     }
 
-    /** Throws a {@code KryoBufferOverflowException}, before it writes anything, if the value is too large. */
+    /** Throws a {@code KryoBufferOverflowException}, before it writes anything, if a child's message is too large. */
     void write(OutputStream pipe, Object value) throws IOException {
-        Output frame = new Output(4096, MAX_MB << 20);
+        Output frame = new Output(4096, value instanceof TaskMessage ? MAX_MB << 20 : -1);
         kryo.writeClassAndObject(frame, value);
         DataOutputStream out = new DataOutputStream(pipe);
         out.writeLong(MARK);
@@ -77,11 +78,10 @@ final class TaskCodec {
             last = (last << 8) | in.readUnsignedByte();
         }
         int length = in.readInt();
-        if (length < 0 || length > MAX_MB << 20) {
-            throw new IOException("a task's message has the invalid length " + length);
+        byte[] frame = in.readNBytes(length);
+        if (frame.length < length) {
+            throw new EOFException("a task's message is incomplete");
         }
-        byte[] frame = new byte[length];
-        in.readFully(frame);
         return kryo.readClassAndObject(new Input(frame));
     }
 

@@ -9,6 +9,9 @@ public interface TaskListener {
     /** The task has to wait, because so many of its kind are running. */
     default void queued(int running) {}
 
+    /** The task has its turn. */
+    default void started() {}
+
     default void progress(Reason progress) {}
 
     /** Polled while the task waits or runs. */

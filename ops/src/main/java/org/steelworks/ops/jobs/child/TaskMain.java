@@ -7,6 +7,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -15,6 +16,7 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
+import sun.misc.Signal;
 
 /**
  * The child's side of {@link TaskProcess}. It reads the parent's system properties and then tasks from standard input. It exits when
@@ -28,6 +30,10 @@ public final class TaskMain implements TaskProgress {
     private TaskMain() {}
 
     public static void main(String[] arguments) throws InterruptedException {
+        // a terminal or systemd signals the whole group; the node then suspends its jobs, which must not fail first
+        for (String name : List.of("INT", "TERM", "HUP")) {
+            Signal.handle(new Signal(name), signal -> {});
+        }
         System.setOut(System.err);
         TaskMain main = new TaskMain();
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> main.crash(thrown));
@@ -100,6 +106,11 @@ public final class TaskMain implements TaskProgress {
     @Override
     public void report(Reason progress) {
         send(new TaskMessage.Progress(progress));
+    }
+
+    @Override
+    public void note(String sentence) {
+        send(new TaskMessage.Note(sentence));
     }
 
     private synchronized void send(TaskMessage message) {

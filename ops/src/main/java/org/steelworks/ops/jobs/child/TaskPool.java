@@ -1,49 +1,79 @@
 package org.steelworks.ops.jobs.child;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The processes for one kind of task. It limits how many work at a time, and keeps an idle one for the next task. Thread-safe. */
+/** The processes for one kind of task. It limits how many work at a time, and keeps idle ones for later tasks. Thread-safe. */
 final class TaskPool {
     private static final long IDLE_MINUTES = 5;
+    /** The scheduler and the download host limit the other kinds. */
+    private static final int MAX_QUEUED_REQUESTS = 256;
 
     private final TaskSettings limits;
     /** The first {@code limits.parallel()} of these may run. */
     private final List<Thread> callers = new ArrayList<>();
 
-    /** Completed by the task that takes the process. */
-    private CompletableFuture<Void> idleTimer;
+    /** The most recently used comes first. */
+    private final Deque<Idle> idle = new ArrayDeque<>();
 
-    private TaskProcess idle;
+    /** @param timer completed by the task that takes the process */
+    private record Idle(TaskProcess process, CompletableFuture<Void> timer) {}
 
     TaskPool(TaskSettings limits) {
         this.limits = limits;
     }
 
     <R> R run(ChildTask<R> task, TaskListener listener) throws IOException {
-        try {
-            awaitTurn(task, listener);
-            TaskProcess process = take();
-            try {
-                return process.run(task, listener);
-            } finally {
-                if (!process.isReusable() || !keep(process)) {
-                    process.kill();
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException(task.activity() + " was interrupted");
+        // the process is released first, so that the next task in the queue can use it
+        try (TaskSession<R> session = begin(task, listener)) {
+            return session.result();
         } finally {
             leave();
         }
     }
 
-    private synchronized void awaitTurn(ChildTask<?> task, TaskListener listener) throws InterruptedException {
+    <R> TaskSession<R> open(ChildTask<R> task) throws IOException {
+        try {
+            return begin(task, TaskListener.NONE);
+        } finally {
+            leave();
+        }
+    }
+
+    /** Waits for the task's turn, and runs it in a process that the caller then owns. */
+    private <R> TaskSession<R> begin(ChildTask<R> task, TaskListener listener) throws IOException {
+        try {
+            awaitTurn(task, listener);
+            listener.started();
+            TaskProcess process = take();
+            try {
+                return new TaskSession<>(process.run(task, listener), this, process);
+            } catch (IOException | RuntimeException e) {
+                release(process);
+                throw e;
+            }
+        } catch (InterruptedException e) {
+            throw ChildTasks.interrupted(task);
+        }
+    }
+
+    void release(TaskProcess process) {
+        if (!process.isReusable() || !keep(process)) {
+            process.kill();
+        }
+    }
+
+    private synchronized void awaitTurn(ChildTask<?> task, TaskListener listener)
+            throws InterruptedException, TaskAborted {
+        if (task.kind() == ChildTask.Kind.REQUEST && callers.size() - limits.parallel() >= MAX_QUEUED_REQUESTS) {
+            throw new TaskAborted(task.activity() + " was refused, because " + MAX_QUEUED_REQUESTS
+                    + " requests are already waiting: try again later");
+        }
         callers.add(Thread.currentThread());
         if (callers.size() > limits.parallel()) {
             listener.queued(limits.parallel());
@@ -61,24 +91,23 @@ final class TaskPool {
     }
 
     private synchronized TaskProcess take() throws IOException {
-        TaskProcess process = idle;
-        idle = null;
-        if (process != null) {
-            if (idleTimer.complete(null) && process.isReusable()) {
-                return process;
+        for (Idle next = idle.poll(); next != null; next = idle.poll()) {
+            if (next.timer().complete(null) && next.process().isReusable()) {
+                return next.process();
             }
-            process.kill();
+            next.process().kill();
         }
         return new TaskProcess(limits);
     }
 
     private synchronized boolean keep(TaskProcess process) {
-        if (idle != null) {
+        idle.removeIf(each -> each.timer().isDone());
+        if (idle.size() >= limits.parallel()) {
             return false;
         }
-        idle = process;
-        idleTimer = new CompletableFuture<Void>().orTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
-        var unused = idleTimer.exceptionallyAsync(expired -> {
+        CompletableFuture<Void> timer = new CompletableFuture<Void>().orTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
+        idle.push(new Idle(process, timer));
+        var unused = timer.exceptionallyAsync(expired -> {
             process.kill();
             return null;
         });

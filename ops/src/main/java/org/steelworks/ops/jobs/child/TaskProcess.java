@@ -35,6 +35,9 @@ final class TaskProcess {
     private final TaskCodec codec = new TaskCodec();
     private final BlockingQueue<TaskMessage> messages = new ArrayBlockingQueue<>(16);
     private volatile boolean killed;
+    /** Its last lines of output must not appear in the failure of another user's task. */
+    private volatile boolean warned;
+
     private boolean busy;
 
     TaskProcess(TaskSettings limits) throws IOException {
@@ -52,14 +55,15 @@ final class TaskProcess {
         int heapMb = (int) Math.min(Integer.MAX_VALUE, limits.memoryMb());
         child = ChildProcess.start(
                 new ProcessBuilder(WorkerJvm.command(heapMb, limits.memoryMb(), flags, TaskMain.class.getName())),
-                TaskProcess::log);
+                this::log);
         Daemons.start("steel-task-messages", this::listen);
         send(new HashMap<>(System.getProperties()));
     }
 
-    private static void log(String line) {
+    private void log(String line) {
         // the JVM announces options that it takes from the environment
         if (!line.contains("Picked up ")) {
+            warned = true;
             LOG.warn("task process: {}", line);
         }
     }
@@ -99,9 +103,24 @@ final class TaskProcess {
         }
     }
 
-    @SuppressWarnings("unchecked")
-    <R> R run(ChildTask<R> task, TaskListener listener) throws IOException, InterruptedException {
+    <R> R run(ChildTask<R> task, TaskListener listener) throws IOException {
+        if (busy) {
+            throw new TaskAborted(task.activity() + " failed because its process was stopped: try again");
+        }
         busy = true;
+        try {
+            return await(task, listener);
+        } catch (InterruptedException e) {
+            throw ChildTasks.interrupted(task);
+        } finally {
+            if (busy) {
+                kill();
+            }
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private <R> R await(ChildTask<R> task, TaskListener listener) throws IOException, InterruptedException {
         String activity = task.activity();
         send(task);
         while (true) {
@@ -121,8 +140,12 @@ final class TaskProcess {
                 activity = next.text();
             } else if (message instanceof TaskMessage.Progress progress) {
                 listener.progress(progress.reason());
+            } else if (message instanceof TaskMessage.Note note) {
+                LOG.info("{}", note.sentence());
             }
-            ChildTasks.requireWanted(task, listener);
+            if (task.killable()) {
+                ChildTasks.requireWanted(task, listener);
+            }
             if (usedMb() > limits.memoryMb()) {
                 throw new TaskAborted(activity + " " + explain(TaskMessage.Abort.MEMORY));
             }
@@ -165,6 +188,7 @@ final class TaskProcess {
     /** libtorch keeps process-wide state, such as its thread count, which must not reach the next task. */
     boolean isReusable() {
         return !busy
+                && !warned
                 && child.isAlive()
                 && usedMb() < Math.min(REUSABLE_MB, limits.memoryMb() / 2)
                 && !proc("maps").contains("libtorch");

@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.child;
 
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
 
 /** What a running task reports. */
@@ -9,4 +10,9 @@ public interface TaskProgress {
 
     /** Reports how far the task is. Throws a {@code CancellationException} if the task has to stop. */
     void report(Reason progress);
+
+    /** Writes a sentence to the node's log. */
+    default void note(String sentence) {
+        LoggerFactory.getLogger(TaskProgress.class).info("{}", sentence);
+    }
 }

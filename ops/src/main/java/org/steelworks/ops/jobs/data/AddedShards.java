@@ -13,6 +13,9 @@ import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskProgress;
 import org.steelworks.ops.jobs.files.RunDataFile;
 
 /**
@@ -38,7 +41,8 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         sources.addAll(paths);
         ShardOffer offer = ShardOffer.open(paths, request.folders(), request.expectation());
         try {
-            return new AddedShards(offer, addition(spec, data, added, offer.listed(), PackedWith.of(sources)));
+            return new AddedShards(
+                    offer, addition(spec, data, added, offer.listed(), PackedWith.of(sources), ChildTasks.IN_PROCESS));
         } catch (IOException | RuntimeException e) {
             offer.close();
             throw e;
@@ -65,15 +69,38 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
      * @throws InvalidShard where they cannot join, naming which and why
      */
     public static Addition addition(
-            RunSpec spec, RunDataFile data, ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
+            RunSpec spec,
+            RunDataFile data,
+            ShardRequest.Added added,
+            List<ListedShard> shards,
+            List<PackedWith> packed,
+            ChildTasks tasks)
             throws IOException {
-        TokenizerFit.check(spec, packed);
+        tasks.run(new CheckTokenizer(spec, packed));
         Addition addition = new Addition(added.set(), added.paths(), shards, null);
         String refusal = data.refusal(addition);
         if (refusal != null) {
             throw new InvalidShard(refusal);
         }
         return addition;
+    }
+
+    private record CheckTokenizer(RunSpec spec, List<PackedWith> packed) implements ChildTask<String> {
+        @Override
+        public ChildTask.Kind kind() {
+            return ChildTask.Kind.REQUEST;
+        }
+
+        @Override
+        public String activity() {
+            return "reading the tokenizer of "
+                    + packed.stream().map(PackedWith::folder).toList();
+        }
+
+        @Override
+        public String run(TaskProgress progress) throws IOException {
+            return TokenizerFit.check(spec, packed);
+        }
     }
 
     private static int set(SetNames names, String named) throws InvalidShard {

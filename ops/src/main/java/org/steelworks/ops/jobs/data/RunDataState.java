@@ -24,6 +24,7 @@ import org.steelworks.data.shard.BlockSource;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
 
@@ -37,14 +38,17 @@ public final class RunDataState {
     private final FeedPlan feed;
     private final ShardListing listing;
     private final int validationBatches;
-    private final String recipeDigest;
-    private final String tokenizerDigest;
+    private final Digests digests;
 
-    /** Null unless the run trains an adapter. */
-    private final BaseModel base;
+    /**
+     * What is computed from the run's starting model and tokenizer.
+     *
+     * @param tokenizer null where the run has none
+     * @param base null unless the run trains an adapter
+     */
+    public record Digests(String recipe, String tokenizer, BaseModel base) {}
 
-    private RunDataState(RunSpec spec, RunDataFile record, ShardListing listing, String tokenizerDigest)
-            throws IOException {
+    private RunDataState(RunSpec spec, RunDataFile record, ShardListing listing, Digests digests) {
         this.spec = spec;
         this.record = record;
         this.feed = plan(spec);
@@ -52,12 +56,7 @@ public final class RunDataState {
         ShardRequest.Validation validation = validation(spec);
         this.validationBatches =
                 validation == null ? 0 : validation.batches(listing.validation().blocks());
-        this.tokenizerDigest = tokenizerDigest;
-        this.recipeDigest = digest(spec, record, listing);
-        ModelSource model = spec.model();
-        this.base = model.spec().hasLora()
-                ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
-                : null;
+        this.digests = digests;
     }
 
     /**
@@ -125,7 +124,23 @@ public final class RunDataState {
      */
     public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
         String tokenizerDigest = TokenizerFit.check(spec, listing.packed());
-        return new RunDataState(spec, record(spec, dir, known, listing), listing, tokenizerDigest);
+        RunDataFile record = record(spec, dir, known, listing);
+        String recipeDigest = digest(spec, record, listing);
+        ModelSource model = spec.model();
+        BaseModel base = model.spec().hasLora()
+                ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
+                : null;
+        return new RunDataState(spec, record, listing, new Digests(recipeDigest, tokenizerDigest, base));
+    }
+
+    /** The same with digests that another process has computed. It reads neither the model nor the tokenizer. */
+    public static RunDataState of(RunSpec spec, Path dir, DataRecord known, ShardListing listing, Digests digests)
+            throws IOException {
+        return new RunDataState(spec, record(spec, dir, known, listing), listing, digests);
+    }
+
+    public Digests digests() {
+        return digests;
     }
 
     static RunDataFile record(RunSpec spec, Path dir, DataRecord known, ShardListing listing) throws IOException {
@@ -160,17 +175,17 @@ public final class RunDataState {
 
     /** Digest of the recipe with the data that the run began with. */
     public String recipeDigest() {
-        return recipeDigest;
+        return digests.recipe();
     }
 
     /** The frozen model of a run that trains an adapter; else null. */
     public BaseModel base() {
-        return base;
+        return digests.base();
     }
 
     /** Null where the run has no tokenizer. */
     public String tokenizerDigest() {
-        return tokenizerDigest;
+        return digests.tokenizer();
     }
 
     /** What a user should know of files that were passed over, a sentence each. */
@@ -183,11 +198,12 @@ public final class RunDataState {
      *
      * @throws InvalidShard where they cannot join, naming which and why
      */
-    public Addition addition(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
+    public Addition addition(
+            ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed, ChildTasks tasks)
             throws IOException {
         List<PackedWith> all = new ArrayList<>(listing.packed());
         all.addAll(packed);
-        return AddedShards.addition(spec, record, added, shards, all);
+        return AddedShards.addition(spec, record, added, shards, all, tasks);
     }
 
     /** What the run's files must know. */
@@ -197,8 +213,8 @@ public final class RunDataState {
                 dir,
                 RunFolder.checkpoints(dir, spec.checkpoint()),
                 recipe.resolvedYaml(),
-                recipeDigest,
-                tokenizerDigest,
+                digests.recipe(),
+                digests.tokenizer(),
                 spec.model().spec(),
                 record,
                 feed,
@@ -206,7 +222,7 @@ public final class RunDataState {
                 RunFolder.Retention.of(spec),
                 fence,
                 spec.objective(),
-                base);
+                digests.base());
     }
 
     static String digest(RunSpec spec, RunDataFile record, ShardListing listing) throws IOException {

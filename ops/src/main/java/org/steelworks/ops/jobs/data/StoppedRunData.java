@@ -7,12 +7,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
-import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.DataRequest;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.RunCommand;
@@ -22,6 +20,9 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.MixtureChange;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskProgress;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -31,11 +32,11 @@ import org.steelworks.ops.jobs.files.RunRecipes;
 public final class StoppedRunData {
     private StoppedRunData() {}
 
-    /** Changes the data of a job without a run, on the blocking dispatcher, answers, and ends. */
+    /** Changes the data of a job without a run, in a child process, answers, and ends. */
     public static Behavior<Void> changing(DataRequest request) {
         return Behaviors.<Object>setup(context -> {
-                    Executor blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
-                    CompletionStage<JobAnswer> changing = Futures.supply(blocking, () -> changed(request));
+                    CompletionStage<JobAnswer> changing =
+                            ChildTasks.of(context.getSystem()).start(task(request));
                     context.pipeToSelf(
                             changing, (answer, failure) -> failure == null ? answer : DataAnswers.refused(failure));
                     return Behaviors.receiveMessage(answer -> {
@@ -46,14 +47,55 @@ public final class StoppedRunData {
                 .narrow();
     }
 
-    private static JobAnswer changed(DataRequest request) throws IOException {
-        Files.createDirectories(request.dir());
+    private static ChildTask<JobAnswer> task(DataRequest request) {
         if (request.asked() instanceof RunCommand.MixData mix) {
-            return DataAnswers.mixed(request.job(), mix(request.recipe(), request.dir(), mix.weights()));
+            return new Mix(request.job(), request.recipe(), request.dir(), mix.weights());
         }
         RunCommand.AddData add = (RunCommand.AddData) request.asked();
-        List<Path> paths = add.paths().stream().map(Path::of).toList();
-        return DataAnswers.added(request.job(), add(request.recipe(), request.dir(), paths, add.set()));
+        return new Add(
+                request.job(),
+                request.recipe(),
+                request.dir(),
+                add.paths().stream().map(Path::of).toList(),
+                add.set());
+    }
+
+    private record Mix(JobId job, Recipe recipe, Path dir, Map<String, Double> weights)
+            implements ChildTask<JobAnswer> {
+        @Override
+        public ChildTask.Kind kind() {
+            return ChildTask.Kind.REQUEST;
+        }
+
+        @Override
+        public String activity() {
+            return "changing the mixture of " + dir;
+        }
+
+        @Override
+        public JobAnswer run(TaskProgress progress) throws IOException {
+            Files.createDirectories(dir);
+            return DataAnswers.mixed(job, mix(recipe, dir, weights));
+        }
+    }
+
+    private record Add(JobId job, Recipe recipe, Path dir, List<Path> paths, String set)
+            implements ChildTask<JobAnswer> {
+        @Override
+        public ChildTask.Kind kind() {
+            return ChildTask.Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "reading the shards in " + paths;
+        }
+
+        @Override
+        public JobAnswer run(TaskProgress progress) throws IOException {
+            Files.createDirectories(dir);
+            return DataAnswers.added(job, add(recipe, dir, paths, set));
+        }
     }
 
     /**

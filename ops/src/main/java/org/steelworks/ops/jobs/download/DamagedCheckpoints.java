@@ -14,15 +14,28 @@ import org.steelworks.ops.jobs.download.DownloadProtocol.Cause;
 final class DamagedCheckpoints {
     private final Map<String, String> faults = new ConcurrentHashMap<>();
 
-    /** Records the damage, and returns the refusal that makes the client start again. */
-    DownloadRefusal record(String checkpoint, FormatException fault) {
-        faults.put(checkpoint, fault.getMessage());
-        CompletableFuture.delayedExecutor(1, TimeUnit.HOURS).execute(() -> faults.remove(checkpoint));
-        return new DownloadRefusal(Cause.CHANGED, fault.getMessage(), "Download again to get the previous checkpoint");
+    /** A checkpoint's weights failed their checksum. */
+    static final class Damage extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private final String checkpoint;
+
+        Damage(String checkpoint, FormatException fault) {
+            super(fault.getMessage());
+            this.checkpoint = checkpoint;
+        }
     }
 
-    /** Null where no damage is known. */
-    String fault(String checkpoint) {
-        return faults.get(checkpoint);
+    /** Records the damage, and returns the refusal that makes the client start again. */
+    DownloadProtocol.Refused record(Damage damage) {
+        faults.put(damage.checkpoint, damage.getMessage());
+        CompletableFuture.delayedExecutor(1, TimeUnit.HOURS).execute(() -> faults.remove(damage.checkpoint));
+        return new DownloadProtocol.Refused(
+                Cause.CHANGED, damage.getMessage(), "Download again to get the previous checkpoint");
+    }
+
+    /** The known faults, by checkpoint. */
+    Map<String, String> faults() {
+        return Map.copyOf(faults);
     }
 }

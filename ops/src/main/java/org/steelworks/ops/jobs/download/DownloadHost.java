@@ -10,6 +10,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
 import org.apache.pekko.cluster.typed.SingletonActor;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Command;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Open;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Read;
@@ -33,7 +34,7 @@ public final class DownloadHost {
     /** A host of this node's files. */
     public static Behavior<Command> create() {
         return Behaviors.setup(context -> {
-            Downloads downloads = new Downloads();
+            Downloads downloads = new Downloads(ChildTasks.of(context.getSystem()));
             Cancellable expiry = context.getSystem()
                     .scheduler()
                     .scheduleWithFixedDelay(

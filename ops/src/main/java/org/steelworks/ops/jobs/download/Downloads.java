@@ -15,7 +15,9 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Answer;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Block;
 import org.steelworks.ops.jobs.download.DownloadProtocol.Cause;
@@ -41,8 +43,14 @@ final class Downloads {
     private final Map<Key, CompletableFuture<Answer>> opening = new ConcurrentHashMap<>();
     private final OpenArchives archives = new OpenArchives(System::nanoTime);
     private final DamagedCheckpoints damaged = new DamagedCheckpoints();
-    private final ExecutorService openers = threads(2, "download-open");
+    private final ExecutorService openers = threads(OpenArchives.MOST, "download-open");
     private final ExecutorService readers = threads(4, "download-read");
+
+    private final ChildTasks tasks;
+
+    Downloads(ChildTasks tasks) {
+        this.tasks = tasks;
+    }
 
     private static ExecutorService threads(int count, String name) {
         return Executors.newFixedThreadPool(count, Daemons.named(name));
@@ -83,8 +91,11 @@ final class Downloads {
     }
 
     private Answer build(Open request) throws IOException {
-        Archive archive =
-                new Archive(JobFiles.of(request.job(), new ModelFiles(request.name(), request.dtype(), damaged)));
+        JobOwner owner = request.job().owner();
+        Archive archive = new ChildArchive(
+                tasks,
+                request.job(),
+                new ModelFiles(request.name(), request.dtype(), damaged.faults(), owner != null && owner.confined()));
         if (request.version() != null
                 && !request.version().equals(archive.facts().version())) {
             archive.close();
@@ -113,9 +124,11 @@ final class Downloads {
                 readers);
     }
 
-    private static Answer answer(Callable<Answer> work) {
+    private Answer answer(Callable<Answer> work) {
         try {
             return work.call();
+        } catch (DamagedCheckpoints.Damage e) {
+            return damaged.record(e);
         } catch (DownloadRefusal e) {
             return e.answer();
         } catch (Exception e) {

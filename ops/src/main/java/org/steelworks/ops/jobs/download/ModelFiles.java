@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
@@ -24,13 +25,16 @@ import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.jobs.export.ExportDetails;
 import org.steelworks.ops.jobs.files.RunLicence;
 import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.hub.RecordedModels;
 
 /**
  * The export of a run's newest checkpoint.
  *
  * @param title of the model card
+ * @param damaged see {@link DamagedCheckpoints#faults}
+ * @param confined whether a lost base model is fetched without the node's hub token
  */
-record ModelFiles(String title, DType dtype, DamagedCheckpoints damaged) {
+record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
     /** Adds the export under the folder {@code into}; adds nothing where the run has no checkpoint. */
     void addTo(Contents contents, String into, JobFolder run) throws IOException {
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
@@ -40,17 +44,19 @@ record ModelFiles(String title, DType dtype, DamagedCheckpoints damaged) {
         while (Files.isDirectory(checkpoints)) {
             run.files(checkpoints, 2);
             List<String> before = JobFolder.names(checkpoints);
-            CheckpointLocation.Found found;
+            CheckpointLocation.Found found = null;
             ModelFolder model;
             try {
-                found = CheckpointLocation.newest(searched, checkpoint -> damaged.fault(identity(checkpoint)));
+                found = CheckpointLocation.newest(searched, checkpoint -> damaged.get(identity(checkpoint)));
+                new RecordedModels(confined).fetch(RecordedModels.missingBase(searched), note -> {});
                 model = contents.hold(ModelFolder.checking(found));
             } catch (NoSuchFileException | FormatException e) {
                 if (!before.equals(JobFolder.names(checkpoints))) {
                     // the run replaced its checkpoint during the search
                     continue;
                 }
-                if (e instanceof FormatException) {
+                // with a checkpoint, the missing file is another one, such as the base of an adapter
+                if (e instanceof FormatException || found != null) {
                     throw e;
                 }
                 return;
@@ -90,7 +96,7 @@ record ModelFiles(String title, DType dtype, DamagedCheckpoints damaged) {
             try {
                 model.source().read(parameter, first, out);
             } catch (FormatException e) {
-                throw damaged.record(identity, e);
+                throw new DamagedCheckpoints.Damage(identity, e);
             }
         };
         for (ExportFile file : new ModelExport(settings, usage).files(model.spec(), weights)) {

@@ -14,18 +14,15 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.history.StepFiles;
-import org.steelworks.ops.jobs.verify.Replay;
 
 /**
  * Files of an evaluation's job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} with the checkpoint that was the newest
@@ -47,29 +44,29 @@ final class EvalFolder {
         this.held = held;
     }
 
-    /** Opens the folder; the first time, the newest checkpoint of a run becomes the one that is scored. */
+    /** Opens the folder for the model that was chosen before, or else for that of the recipe. */
     static EvalFolder open(RunRequest request) throws IOException {
         Optional<EvalFolder> begun = begun(request);
         return begun.isPresent()
                 ? begun.get()
-                : open(
-                        request,
-                        model(Path.of(request.recipe().spec().evaluation().model())));
+                : open(request, Path.of(request.recipe().spec().evaluation().model()));
     }
 
-    /** Opens the folder to score a step of a run. Blocks for as long as its replay takes, unless an earlier one is still there. */
-    static EvalFolder open(RunRequest request, StepName step, Replay.Listener listener) throws IOException {
-        Optional<EvalFolder> begun = begun(request).filter(folder -> Files.exists(folder.held.place()));
-        if (begun.isPresent()) {
-            return begun.get();
+    /** The task that chooses the job's checkpoint; empty where none is needed, or an earlier choice still holds. */
+    static Optional<FindCheckpoint> search(RunRequest request) throws IOException {
+        EvaluationSpec wanted = request.recipe().spec().evaluation();
+        if (wanted.checkpoints().equals(EvaluationSpec.ALL)) {
+            return Optional.empty();
         }
-        Path replayed = request.dir().resolve(REPLAYED);
-        Disk.delete(replayed);
-        Path named = replayed.resolve(Path.of(step.toString()).getFileName());
-        Files.createDirectories(request.dir());
-        return open(
-                request,
-                model(StepFiles.model(step, request.confined(), () -> Files.createDirectories(named), listener)));
+        Path model = Path.of(wanted.model());
+        Optional<EvalFolder> begun = begun(request);
+        boolean needed = StepName.of(model).isPresent()
+                ? begun.filter(folder -> Files.exists(folder.held.place())).isEmpty()
+                : begun.isEmpty() && FindCheckpoint.holdsCheckpoints(model);
+        return needed
+                ? Optional.of(
+                        new FindCheckpoint(request.job(), model, request.dir().resolve(REPLAYED), request.confined()))
+                : Optional.empty();
     }
 
     /** What was begun before; empty where nothing was. */
@@ -102,12 +99,6 @@ final class EvalFolder {
 
     private static Recipe read(String text, Path dir, Overrides overrides) {
         return RunRecipes.reader().read(text, PINNED, dir, overrides);
-    }
-
-    private static Path model(Path model) throws IOException {
-        return !Files.isDirectory(model) || Files.isRegularFile(model.resolve("config.json")) || PeftConfig.isIn(model)
-                ? model
-                : Path.of(CheckpointLocation.find(model).checkpoint().name());
     }
 
     /** Resolved text with the very model that is scored, where that is now. */

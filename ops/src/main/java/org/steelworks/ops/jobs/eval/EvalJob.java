@@ -17,13 +17,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
-import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.One;
@@ -67,15 +67,29 @@ public final class EvalJob extends ProcessPoolJob {
      * @param watcher hears what is told of the job
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
-        Behavior<RunCommand> job = ProcessPoolJob.launch(request, watcher, clock, beginning -> {
+        return Behaviors.setup(context -> {
+            try {
+                return EvalFolder.search(request)
+                        .map(task ->
+                                PreparedJob.launch(request, task, found -> scoring(request, found, watcher, clock)))
+                        .orElseGet(() -> scoring(request, null, watcher, clock));
+            } catch (IOException | RecipeException e) {
+                request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(e)));
+                return Behaviors.empty();
+            }
+        });
+    }
+
+    /** @param found the checkpoint that was just chosen, or null */
+    private static Behavior<RunCommand> scoring(
+            RunRequest request, Path found, Consumer<RunNews> watcher, Clock clock) {
+        return ProcessPoolJob.launch(request, watcher, clock, beginning -> {
+            if (found != null) {
+                EvalFolder.open(request, found);
+            }
             EvalTurns turns = EvalTurns.of(request, clock);
             return new EvalJob(beginning, turns, turns.next());
         });
-        EvaluationSpec wanted = request.recipe().spec().evaluation();
-        return Behaviors.setup(context -> StepName.of(Path.of(wanted.model()))
-                .filter(step -> !wanted.checkpoints().equals(EvaluationSpec.ALL))
-                .map(step -> StepEvaluation.launch(request, step, job))
-                .orElse(job));
     }
 
     private EvalJob(Beginning beginning, EvalTurns turns, NextCheckpoint first) {

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.VerificationSpec;
@@ -43,10 +43,9 @@ public final class VerifyFolder {
     }
 
     /** Opens the folder; the first time, the newest step of the ledger becomes the last one where the recipe leaves that open. */
-    static VerifyFolder open(RunRequest request) throws IOException {
-        Path dir = request.dir();
+    static VerifyFolder open(JobId job, Recipe submitted, Path dir) throws IOException {
         Path pinned = dir.resolve(PINNED);
-        VerificationSpec asked = request.recipe().spec().verification();
+        VerificationSpec asked = submitted.spec().verification();
         Path run = Path.of(asked.run());
         long to = Files.exists(pinned)
                 ? read(Files.readString(pinned), dir, Overrides.none())
@@ -56,15 +55,19 @@ public final class VerifyFolder {
                 : LedgerReplay.last(run, asked.from(), asked.to() == 0 ? null : asked.to());
         String identity = LedgerReplay.identity(run, asked.from(), to);
         Path checkpoints = asked.checkpoints() == null ? LedgerReplay.checkpoints(run) : Path.of(asked.checkpoints());
-        HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, request.job());
+        HeldCheckpoints held = HeldCheckpoints.hold(checkpoints, to, job);
         String place = held.place() == null
                 ? "null"
                 : TextNode.valueOf(held.place().toString()).toString();
         List<String> overrides = List.of("verify.to=" + to, "verify.checkpoints=" + place);
-        Recipe recipe = read(request.recipe().resolvedYaml(), dir, new Overrides(overrides, Map.of()));
-        EvalFolder.write(dir.resolve(RunFolder.RECIPE), request.recipe().resolvedYaml());
-        EvalFolder.write(pinned, recipe.resolvedYaml());
+        Recipe recipe = read(submitted.resolvedYaml(), dir, new Overrides(overrides, Map.of()));
         return new VerifyFolder(dir, recipe, identity, held);
+    }
+
+    /** Records both recipes. The caller holds the folder's lock. */
+    void record(Recipe submitted) throws IOException {
+        EvalFolder.write(dir.resolve(RunFolder.RECIPE), submitted.resolvedYaml());
+        EvalFolder.write(dir.resolve(PINNED), recipe.resolvedYaml());
     }
 
     private static Recipe read(String text, Path dir, Overrides overrides) {

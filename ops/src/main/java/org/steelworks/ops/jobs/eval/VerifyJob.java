@@ -47,10 +47,15 @@ public final class VerifyJob extends ProcessPoolJob {
      * @param watcher hears what is told of the job
      */
     public static Behavior<RunCommand> launch(RunRequest request, Consumer<RunNews> watcher, Clock clock) {
-        return ProcessPoolJob.launch(request, watcher, clock, beginning -> {
-            VerifyFolder folder = VerifyFolder.open(request);
-            return new VerifyJob(beginning, folder, new VerifyTracker(folder.parts(), folder.verified()));
-        });
+        PlanVerification task = new PlanVerification(request.job(), request.recipe(), request.dir());
+        return PreparedJob.launch(
+                request,
+                task,
+                planned -> ProcessPoolJob.launch(request, watcher, clock, beginning -> {
+                    VerifyFolder folder = planned.folder();
+                    folder.record(request.recipe());
+                    return new VerifyJob(beginning, folder, new VerifyTracker(planned.parts(), folder.verified()));
+                }));
     }
 
     private VerifyJob(Beginning beginning, VerifyFolder folder, VerifyTracker book) {

@@ -24,6 +24,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
 import org.steelworks.data.finetune.example.ExampleRows;
+import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.eval.inference.TrainedPrompt;
@@ -72,13 +73,18 @@ public final class TuningRun {
      * @throws IOException that says which example, file or model cannot be used and what to do
      */
     public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
+        return prepared(spec, dir, RowsProgress.NONE);
+    }
+
+    /** The same, and reports how far the encoding is. */
+    public static RunSpec prepared(RunSpec spec, Path dir, RowsProgress progress) throws IOException {
         if (!spec.kind().trains()) {
             return spec;
         }
         if (!spec.kind().tunes()) {
             TuningStart.ofPretraining(spec.model(), dir);
         } else if (!isMade(dir)) {
-            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER)));
+            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER), progress));
         }
         TuningStart.complete(read(spec, dir), dir);
         return read(spec, dir);
@@ -175,7 +181,7 @@ public final class TuningRun {
         return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
     }
 
-    private static void make(RunSpec spec, Path dir, Path folder) throws IOException {
+    private static void make(RunSpec spec, Path dir, Path folder, RowsProgress progress) throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
         store.makeFolder(FOLDER);
@@ -192,18 +198,20 @@ public final class TuningRun {
             String named = spec.objective().dpo().reference();
             Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
             try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other)) {
-                rows = ExampleRows.write(request, spec.data().order(), folder, reference);
+                rows = ExampleRows.write(request, spec.data().order(), folder, reference, progress);
             }
         } else {
             // each step asks the reference itself
-            rows = ExampleRows.write(request, spec.data().order(), folder, (tokens, count) -> new double[count]);
+            rows = ExampleRows.write(
+                    request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
         List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
     }
 
-    private static boolean keepsReference(RunSpec spec) {
+    /** Whether a DPO run scores its reference model while it encodes its examples. */
+    public static boolean keepsReference(RunSpec spec) {
         return spec.objective().dpo() != null && spec.objective().dpo().keepReference();
     }
 

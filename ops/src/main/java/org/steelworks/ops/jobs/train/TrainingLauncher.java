@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -40,6 +41,8 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.JobTasks;
 import org.steelworks.ops.jobs.copy.RunFilesHost;
 import org.steelworks.ops.jobs.curves.RunSinks;
 import org.steelworks.ops.jobs.curves.StepListener;
@@ -49,17 +52,12 @@ import org.steelworks.ops.jobs.data.DataAnswers;
 import org.steelworks.ops.jobs.data.RunDataState;
 import org.steelworks.ops.jobs.data.StoppedRunData;
 import org.steelworks.ops.jobs.files.Copies;
-import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFiles;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
-import org.steelworks.ops.jobs.files.RunRecipes;
-import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.health.ActorHealth;
-import org.steelworks.ops.jobs.history.JobReplay;
-import org.steelworks.ops.jobs.history.RunOrigin;
 
 /**
  * Starts a training run: has a node open its data, then starts its coordinator, which it owns, and tells it when another
@@ -73,14 +71,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record Asked(RunCommand command) implements Message {}
 
-    /** @param examples what a fine-tuning run was just made of; empty where nothing was */
-    private record Looked(
-            RunSpec spec,
-            Arithmetic arithmetic,
-            ShardRequest shards,
-            DataRecord known,
-            String examples,
-            Throwable failure)
+    private record Looked(PrepareFolder.Prepared run, ShardRequest shards, DataRecord known, Throwable failure)
             implements Message {}
 
     private record Fed(RunFeeder.Report report) implements Message {}
@@ -113,7 +104,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final Surroundings node;
     private final StashBuffer<Message> waiting;
     private final Executor blocking;
-    private final JobReplay replay;
+    private final JobTasks tasks;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** The recipe's run, with its rows where it is one that fine-tunes. */
@@ -152,33 +143,20 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.request = request;
         this.node = node;
         this.waiting = waiting;
-        this.replay = new JobReplay(request);
+        this.tasks = new JobTasks(context.getSystem(), request);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
-                Futures.supply(blocking, this::look),
-                (looked, error) -> error == null ? looked : new Looked(null, null, null, null, "", error));
+                CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blocking)
+                        .thenCompose(caughtUp -> tasks.start(
+                                new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined())))
+                        .thenCompose(prepared -> Futures.supply(blocking, () -> look(prepared))),
+                (looked, error) -> error == null ? looked : new Looked(null, null, null, error));
     }
 
-    /** What is known before any shard is read: whether the folder may be used, and which shards the run needs. */
-    private Looked look() throws IOException {
-        Path dir = request.dir();
-        node.catchUp().accept(dir);
-        String refusal = FolderRecipe.refusal(dir, request.recipe().resolvedYaml(), RunRecipes.reader());
-        if (refusal != null) {
-            throw new IOException(refusal);
-        }
-        RunOrigin.prepare(request.recipe(), dir, request.confined(), replay);
-        boolean isMade = TuningRun.isMade(dir);
-        RunSpec asked = request.recipe().spec();
-        RunSpec prepared = TuningRun.prepared(request.confined() ? asked.asConfined() : asked, dir);
-        DataRecord record = RunDataFile.read(dir);
-        return new Looked(
-                prepared,
-                TuningRun.firstArithmetic(prepared, dir),
-                RunDataState.request(run(), prepared, dir, record),
-                record,
-                isMade ? "" : TuningRun.examples(prepared, dir),
-                null);
+    /** Which shards the prepared run needs. */
+    private Looked look(PrepareFolder.Prepared prepared) throws IOException {
+        DataRecord record = RunDataFile.read(request.dir());
+        return new Looked(prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
     }
 
     private RunId run() {
@@ -207,7 +185,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             endAsked |= RunCommand.isEnd(asked.command());
             waiting.stash(asked);
             if (endAsked) {
-                replay.cancel();
+                tasks.cancel();
             }
             endWithoutData();
             if (asked.command() instanceof RunCommand.Suspend && spec == null) {
@@ -290,7 +268,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
     private Behavior<Message> onPostStop() {
-        replay.cancel();
+        tasks.cancel();
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
@@ -347,7 +325,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     // ---- the data
 
     private Behavior<Message> onLooked(Looked looked) {
-        if (replay.wasCancelled()) {
+        if (tasks.isCancellation(looked.failure())) {
             endUnstarted();
         }
         if (ended) {
@@ -356,10 +334,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (looked.failure() != null) {
             return failed(looked.failure());
         }
-        spec = looked.spec();
-        firstArithmetic = looked.arithmetic();
+        spec = looked.run().spec();
+        firstArithmetic = looked.run().arithmetic();
         known = looked.known();
-        examples = looked.examples();
+        examples = looked.run().examples();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, Fed::new);
         feeder =
                 getContext().spawn(RunFeeder.create(looked.shards(), request.fence(), node.feeds(), reports), "feeder");
@@ -396,14 +374,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private void makeBook(RunFeeder.Ready ready) {
         feed = new MovingFeed(feeder, ready.source());
-        getContext().pipeToSelf(Futures.supply(blocking, () -> book(ready.listing())), Opened::new);
-    }
-
-    private RunDataState book(ShardListing listing) throws IOException {
-        RunDataState opened = RunDataState.of(spec, request.dir(), known, listing);
-        RunOrigin.adopt(folder(opened));
-        FolderRecipe.requireSame(folder(opened), RunRecipes.reader());
-        return opened;
+        ShardListing listing = ready.listing();
+        CompletionStage<RunDataState> opened = tasks.start(
+                        new IdentifyRun(run(), request.recipe(), spec, request.dir(), request.fence(), known, listing))
+                .thenCompose(digests ->
+                        Futures.supply(blocking, () -> RunDataState.of(spec, request.dir(), known, listing, digests)));
+        getContext().pipeToSelf(opened, Opened::new);
     }
 
     private Behavior<Message> onFeedFailed(String reason) {
@@ -415,7 +391,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     private Addition fit(RunFeeder.Offered offered) throws IOException {
-        return book.addition(offered.added(), offered.shards(), offered.packed());
+        return book.addition(
+                offered.added(),
+                offered.shards(),
+                offered.packed(),
+                ChildTasks.of(getContext().getSystem()));
     }
 
     private Behavior<Message> failed(Throwable error) {
@@ -429,6 +409,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     private Behavior<Message> onOpened(Opened opened) {
+        if (failure == null && tasks.isCancellation(opened.failure())) {
+            endUnstarted();
+        }
         if (ended) {
             return this;
         }

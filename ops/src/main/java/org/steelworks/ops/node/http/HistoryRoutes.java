@@ -4,23 +4,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.history.ForkRequest;
+import org.steelworks.ops.jobs.history.RunQuery;
 import org.steelworks.ops.jobs.history.Sample;
-import org.steelworks.ops.jobs.history.StepSamples;
-import org.steelworks.ops.jobs.verify.RecordedRun;
 
 /** Forks of a training job, and the samples of its steps. */
 public final class HistoryRoutes {
@@ -34,6 +33,7 @@ public final class HistoryRoutes {
     private final SubmitRoute submit;
     private final Confinement confinement;
     private final Executor blocking;
+    private final ChildTasks tasks;
 
     /**
      * Some samples of a step.
@@ -44,15 +44,12 @@ public final class HistoryRoutes {
      */
     public record Samples(JobView job, long step, int offset, int total, long lastStep, List<Sample> samples) {}
 
-    private interface Reading<T> {
-        T of(RecordedRun run) throws IOException;
-    }
-
     HistoryRoutes(JobClient jobs, SubmitRoute submit, Confinement confinement, Executor blocking) {
         this.jobs = jobs;
         this.submit = submit;
         this.confinement = confinement;
         this.blocking = blocking;
+        this.tasks = ChildTasks.of(jobs.system());
     }
 
     List<Endpoint> endpoints() {
@@ -70,18 +67,17 @@ public final class HistoryRoutes {
                     access.requireRun("job " + job.id(), folder(job));
                     return job;
                 }))
-                .thenApplyAsync(
-                        job -> new SubmitRoute.Request(
+                .thenCompose(job -> read(new RunQuery.ForkRecipe(folder(job), request))
+                        .thenApply(recipe -> new SubmitRoute.Request(
                                 call.header("Idempotency-Key").orElse(null),
-                                read(job, run -> request.recipe(run).resolvedYaml()),
+                                recipe,
                                 "the fork's recipe",
                                 Path.of(job.dir()),
                                 body.text("dir"),
                                 Objects.requireNonNullElse(body.text("name"), job.id() + "@" + request.step()),
                                 body.integer("priority", 0),
-                                call.principal().owner()),
-                        blocking)
-                .thenCompose(asked -> submit.submit(call, asked));
+                                call.principal().owner())))
+                .thenComposeAsync(asked -> submit.submit(call, asked), blocking);
     }
 
     private static ForkRequest request(JsonBody body) {
@@ -116,23 +112,21 @@ public final class HistoryRoutes {
         long step = call.number("step", 1, 1, Long.MAX_VALUE);
         int offset = (int) call.number("offset", 0, 0, Integer.MAX_VALUE);
         return jobs.job(call.job())
-                .thenCompose(job -> confinement.check(call, () -> job, access -> {
-                    read(job, StepSamples::paths)
-                            .forEach(path -> access.reads().require("the data of job " + job.id(), path));
-                    return job;
-                }))
-                .thenApplyAsync(job -> read(job, run -> samples(job, run, step, offset)), blocking);
+                .thenCompose(job -> requireData(call, job))
+                .thenCompose(job -> read(new RunQuery.SamplePage(folder(job), step, offset, PAGE))
+                        .thenApply(
+                                page -> new Samples(job, step, offset, page.total(), page.lastStep(), page.samples())));
     }
 
-    private static Samples samples(JobView job, RecordedRun run, long step, int offset) throws IOException {
-        try (StepSamples texts = new StepSamples(run)) {
-            List<Long> numbers = texts.numbers(step);
-            List<Sample> samples = new ArrayList<>();
-            for (long number : numbers.stream().skip(offset).limit(PAGE).toList()) {
-                samples.add(texts.sample(number));
-            }
-            return new Samples(job, step, offset, numbers.size(), run.ledger().lastStep(), samples);
+    private CompletionStage<JobView> requireData(Call call, JobView job) {
+        if (!call.principal().owner().confined()) {
+            return CompletableFuture.completedFuture(job);
         }
+        return read(new RunQuery.DataPaths(folder(job)))
+                .thenCompose(paths -> confinement.check(call, () -> job, access -> {
+                    paths.forEach(path -> access.reads().require("the data of job " + job.id(), path));
+                    return job;
+                }));
     }
 
     private static HttpResponse json(Samples found) {
@@ -151,11 +145,9 @@ public final class HistoryRoutes {
         return Path.of(job.dir());
     }
 
-    private static <T> T read(JobView job, Reading<T> reading) {
-        try (RecordedRun run = RecordedRun.open(folder(job))) {
-            return reading.of(run);
-        } catch (IOException | IllegalArgumentException | RecipeException | FormatException e) {
-            throw ErrorCode.HISTORY_REFUSED.exception(e.getMessage(), "Nothing was changed");
-        }
+    private <T> CompletionStage<T> read(RunQuery<T> query) {
+        return tasks.start(query).exceptionally(failure -> {
+            throw ErrorCode.HISTORY_REFUSED.exception(Futures.message(Futures.cause(failure)), "Nothing was changed");
+        });
     }
 }

@@ -20,7 +20,7 @@ class OpenArchivesTest {
         Contents contents = new Contents();
         contents.add("job", ExportFile.of(name, new byte[1]), "");
         contents.hold(() -> closed.add(name));
-        return new Archive(contents);
+        return new TarArchive(contents);
     }
 
     @Test

@@ -1,0 +1,37 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.verify.ReplayPlan;
+
+/** Reads the ledger of the run that a job verifies, holds its checkpoints, and divides its steps into parts. */
+record PlanVerification(JobId job, Recipe recipe, Path dir) implements ChildTask<PlanVerification.Planned> {
+    record Planned(VerifyFolder folder, List<ReplayPlan.Part> parts) {}
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "reading the run in " + recipe.spec().verification().run();
+    }
+
+    /** Only the job that gets the result releases the checkpoints. */
+    @Override
+    public boolean killable() {
+        return false;
+    }
+
+    @Override
+    public Planned run(TaskProgress progress) throws IOException {
+        VerifyFolder folder = VerifyFolder.open(job, recipe, dir);
+        return new Planned(folder, folder.parts());
+    }
+}

@@ -1,0 +1,91 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.JobTasks;
+
+/** Runs a task in a child process, and then hands all commands to the job that is made from its result. */
+final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
+
+    sealed interface Message {}
+
+    private record Asked(RunCommand command) implements Message {}
+
+    private record Prepared(Behavior<RunCommand> job, Throwable failure) implements Message {}
+
+    private final RunRequest request;
+    private final JobTasks tasks;
+    /** Null until the task has ended. */
+    private ActorRef<RunCommand> job;
+
+    /** A stop or suspension that arrived during the task; else null. */
+    private RunCommand end;
+
+    static <R> Behavior<RunCommand> launch(
+            RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> next) {
+        Behavior<Message> behavior = Behaviors.setup(context -> new PreparedJob(context, request, task, next));
+        return Behaviors.transformMessages(
+                RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
+    }
+
+    private <R> PreparedJob(
+            ActorContext<Message> context,
+            RunRequest request,
+            ChildTask<R> task,
+            Function<R, Behavior<RunCommand>> next) {
+        super(context);
+        this.request = request;
+        this.tasks = new JobTasks(context.getSystem(), request);
+        context.pipeToSelf(tasks.start(task).thenApply(next), Prepared::new);
+    }
+
+    @Override
+    public Receive<Message> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Asked.class, this::onAsked)
+                .onMessage(Prepared.class, this::onPrepared)
+                .onSignal(PostStop.class, stopped -> {
+                    tasks.cancel();
+                    return this;
+                })
+                .build();
+    }
+
+    private Behavior<Message> onAsked(Asked asked) {
+        if (job != null) {
+            job.tell(asked.command());
+        } else if (RunCommand.isEnd(asked.command())) {
+            end = asked.command();
+            tasks.cancel();
+        }
+        return this;
+    }
+
+    private Behavior<Message> onPrepared(Prepared prepared) {
+        if (tasks.isCancellation(prepared.failure())) {
+            request.replyTo().tell(new RunUpdate.Stopped(0));
+        } else if (prepared.failure() != null) {
+            request.replyTo().tell(new RunUpdate.Failed(0, Futures.message(Futures.cause(prepared.failure()))));
+        } else {
+            job = getContext().spawn(prepared.job(), "job", DispatcherSelector.blocking());
+            // without a handler for its end, this actor fails too, so the scheduler sees a crash of the job
+            getContext().watch(job);
+            if (end != null) {
+                job.tell(end);
+            }
+        }
+        return this;
+    }
+}

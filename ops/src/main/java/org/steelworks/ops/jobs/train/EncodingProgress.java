@@ -1,0 +1,39 @@
+package org.steelworks.ops.jobs.train;
+
+import java.nio.file.Path;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.RowsProgress;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+
+/** Reports the encoding of a job's examples once per second. */
+final class EncodingProgress implements RowsProgress {
+    private static final long REPORT_NS = 1_000_000_000L;
+
+    private final RunSpec spec;
+    private final TaskProgress progress;
+    private long reportedNs = System.nanoTime();
+    private long rows;
+
+    EncodingProgress(RunSpec spec, TaskProgress progress) {
+        this.spec = spec;
+        this.progress = progress;
+    }
+
+    @Override
+    public void opening(Path file) {
+        progress.activity("encoding " + file + " for the model " + spec.model().init());
+    }
+
+    @Override
+    public void rowDone() {
+        rows++;
+        if (System.nanoTime() - reportedNs >= REPORT_NS) {
+            reportedNs = System.nanoTime();
+            progress.report(
+                    (TuningRun.keepsReference(spec) ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
+                            .of(rows));
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package org.steelworks.ops.jobs.train;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.shard.ShardListing;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.data.RunDataState;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.history.RunOrigin;
+
+/**
+ * Hashes a run's starting model and tokenizer, and checks that its folder belongs to the same recipe.
+ *
+ * @param spec the prepared run
+ * @param known its data record; null for a new run
+ */
+record IdentifyRun(RunId id, Recipe recipe, RunSpec spec, Path dir, long fence, DataRecord known, ShardListing listing)
+        implements ChildTask<RunDataState.Digests> {
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "checking "
+                + Stream.of(dir.toString(), spec.model().init(), spec.model().tokenizer())
+                        .filter(Objects::nonNull)
+                        .distinct()
+                        .collect(Collectors.joining(" and "));
+    }
+
+    @Override
+    public RunDataState.Digests run(TaskProgress progress) throws IOException {
+        RunDataState state = RunDataState.of(spec, dir, known, listing);
+        RunFolder folder = state.folder(id, dir, recipe, fence);
+        RunOrigin.adopt(folder);
+        FolderRecipe.requireSame(folder, RunRecipes.reader());
+        return state.digests();
+    }
+}

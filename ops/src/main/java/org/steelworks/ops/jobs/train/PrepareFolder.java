@@ -1,0 +1,54 @@
+package org.steelworks.ops.jobs.train;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.history.JobReplay;
+import org.steelworks.ops.jobs.history.RunOrigin;
+
+/** Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed. */
+record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined)
+        implements ChildTask<PrepareFolder.Prepared> {
+    /** @param examples describes the examples if they were just encoded; else empty */
+    record Prepared(RunSpec spec, Arithmetic arithmetic, String examples) {}
+
+    @Override
+    public ChildTask.Kind kind() {
+        return ChildTask.Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "preparing " + dir + " from "
+                + (recipe.spec().fork() == null
+                        ? Objects.toString(
+                                recipe.spec().model().init(),
+                                recipe.spec().model().config())
+                        : recipe.spec().fork().run());
+    }
+
+    @Override
+    public Prepared run(TaskProgress progress) throws IOException {
+        String refusal = FolderRecipe.refusal(dir, recipe.resolvedYaml(), RunRecipes.reader());
+        if (refusal != null) {
+            throw new IOException(refusal);
+        }
+        RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
+        boolean wasEncoded = TuningRun.isMade(dir);
+        RunSpec spec = TuningRun.prepared(
+                confined ? recipe.spec().asConfined() : recipe.spec(),
+                dir,
+                new EncodingProgress(recipe.spec(), progress));
+        return new Prepared(
+                spec, TuningRun.firstArithmetic(spec, dir), wasEncoded ? "" : TuningRun.examples(spec, dir));
+    }
+}

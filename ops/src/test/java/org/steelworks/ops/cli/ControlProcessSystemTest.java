@@ -1,0 +1,94 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The process of {@code steel up} leaves the work of its jobs to child processes. The short form is {@code ChildTasksTest}. */
+@Tag("long")
+@Timeout(600)
+class ControlProcessSystemTest {
+    @TempDir
+    Path folder;
+
+    private int port;
+
+    @Test
+    void shouldLoadNoLibtorchAndComputeTheBitsOfALocalRun() throws Exception {
+        port = FreePort.find();
+        Path recipe = recipe();
+        Process node = SteelProcess.builder(
+                        List.of("-XX:TieredStopAtLevel=1", "-Xmx256m"),
+                        List.of("up", "--no-save", "--workers", 1, "--port", port, "--dir", folder))
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("node.log").toFile())
+                .start();
+        try {
+            await().atMost(Duration.ofMinutes(2)).until(() -> steel("jobs").exitCode() == 0);
+
+            String job = succeeds("submit", recipe, "--dir", folder.resolve("run"), "--follow");
+            String fork = succeeds("fork", job, "--at", 1, "--follow");
+            succeeds("ledger", "verify", job);
+            succeeds("download", fork, "--out", folder.resolve("downloaded"));
+
+            assertThat(Files.readAllLines(Path.of("/proc/" + node.pid() + "/maps")))
+                    .anyMatch(line -> line.contains("libjvm"))
+                    .noneMatch(line -> line.contains("libtorch") || line.contains("libtokenizers"));
+        } finally {
+            SteelProcess.kill(node);
+        }
+
+        // steel train scores the reference in its own process
+        assertThat(CliRun.of("train", recipe, "--dir", folder.resolve("local"), "--workers", 1)
+                        .exitCode())
+                .isZero();
+        assertThat(CliRun.of("export", folder.resolve("local"), "--out", folder.resolve("exported"))
+                        .exitCode())
+                .isZero();
+        assertThat(folder.resolve("downloaded/model.safetensors"))
+                .hasSameBinaryContentAs(folder.resolve("exported/model.safetensors"));
+    }
+
+    private Path recipe() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        Files.writeString(
+                folder.resolve("pairs.jsonl"),
+                """
+                {"prompt": "1 + 1", "chosen": "2", "rejected": "3"}
+                {"prompt": "2 + 2", "chosen": "4", "rejected": "5"}
+                """);
+        return Files.writeString(
+                folder.resolve("dpo.yaml"),
+                """
+                kind: dpo
+                model: {init: model}
+                data: {train: [{path: pairs.jsonl}]}
+                dpo: {keep_reference: true}
+                train: {steps: 3, global_batch: 2, micro_batch: 1, precision: fp32, schedule: {warmup_steps: 0}}
+                """);
+    }
+
+    private String succeeds(Object... arguments) {
+        CliRun run = steel(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out().strip();
+    }
+
+    private CliRun steel(Object... arguments) {
+        return CliRun.of(Stream.concat(
+                        Stream.of(arguments),
+                        Stream.of(
+                                "--cluster", "http://127.0.0.1:" + port, "--token-file", folder.resolve("node/token")))
+                .toArray());
+    }
+}
