@@ -67,6 +67,15 @@ final class Cursor {
         return take().text();
     }
 
+    long integer() {
+        Token number = take();
+        try {
+            return Long.parseLong(number.text());
+        } catch (NumberFormatException tooLarge) {
+            throw new UnknownConstruct(number.line(), "the number " + number.text());
+        }
+    }
+
     void close() {
         if (take().kind() != Kind.CLOSE) {
             at--;

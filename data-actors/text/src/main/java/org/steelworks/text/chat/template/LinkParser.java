@@ -91,7 +91,7 @@ final class LinkParser {
 
     private Link field() {
         if (at.token().kind() == Kind.INTEGER) {
-            Long index = Long.valueOf(at.take().text());
+            Long index = at.integer();
             return (value, scope) -> Access.item(scope.run(), value, index);
         }
         String name = at.name();

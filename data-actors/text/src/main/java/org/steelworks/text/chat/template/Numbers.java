@@ -41,6 +41,6 @@ final class Numbers {
         if (digits.matches("[-+]?\\d{1,18}")) {
             return Long.valueOf(digits);
         }
-        return digits.matches("[-+]?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?") ? Double.valueOf(digits) : null;
+        return digits.matches("[-+]?(\\d++\\.?\\d*+|\\.\\d+)([eE][-+]?\\d+)?") ? Double.valueOf(digits) : null;
     }
 }

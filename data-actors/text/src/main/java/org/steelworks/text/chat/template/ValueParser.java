@@ -1,6 +1,5 @@
 package org.steelworks.text.chat.template;
 
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,7 +7,6 @@ import java.util.Map;
 import org.steelworks.text.chat.template.Token.Kind;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.Tuple;
-import org.steelworks.text.chat.template.value.UnknownConstruct;
 
 /** Reads texts, numbers, names, and what stands in brackets. */
 final class ValueParser {
@@ -30,13 +28,7 @@ final class ValueParser {
         Token token = at.token();
         return switch (token.kind()) {
             case STRING -> text();
-            case INTEGER -> {
-                BigInteger number = new BigInteger(at.take().text());
-                if (number.bitLength() > 63) {
-                    throw new UnknownConstruct(token.line(), "the number " + number);
-                }
-                yield constant(number.longValue());
-            }
+            case INTEGER -> constant(at.integer());
             case DECIMAL -> constant(Double.valueOf(at.take().text()));
             case NAME -> name(at.take().text());
             case SIGN -> {

@@ -82,6 +82,7 @@ class JinjaTemplateTest {
             quoteCharacter = '`',
             value = {
                 "{% include 'a' %};line 3 has the statement {% include %}",
+                "{{ a.33333333333333333333 }};line 3 has the number 33333333333333333333",
                 "{{ 1 | groupby }};line 3 has the filter 'groupby'",
                 "{{ 1 is filter }};line 3 has the test 'is filter'",
                 "{{ joiner(1) }};line 3 has the function joiner()",
