@@ -256,6 +256,7 @@ public final class Hub implements HubModels {
                 .flatMap(snapshot -> HubName.ofSnapshot(snapshot).stream())
                 .findFirst()
                 .map(other -> new HubException(e.kind(), e.reason(), e.advice() + ", or name the cached " + other))
+                .map(advised -> e.isTemporary() ? advised.asTemporary() : advised)
                 .orElse(e);
     }
 

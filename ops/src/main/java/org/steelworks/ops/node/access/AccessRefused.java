@@ -8,6 +8,8 @@ public final class AccessRefused extends RuntimeException {
         FORBIDDEN,
         /** A file that the token may read is missing, so what it names cannot be checked. */
         MISSING,
+        /** The hub cannot be asked now. The same request may succeed later. */
+        UNAVAILABLE,
         /** A recipe, or a file that the token may read, is not valid. */
         INVALID
     }

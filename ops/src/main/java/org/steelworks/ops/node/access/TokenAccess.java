@@ -114,11 +114,12 @@ public final class TokenAccess {
             publicModels.add(name);
         } catch (HubException e) {
             throw new AccessRefused(
-                    Kind.FORBIDDEN,
+                    e.isTemporary() ? Kind.UNAVAILABLE : Kind.FORBIDDEN,
                     key + ": the token '" + token + "' may use only public hub models, and " + name
                             + " cannot be confirmed as one: " + e.reason(),
-                    "Check the name, or ask an administrator to download the model and add " + name.repository()
-                            + " to " + AccessSettings.HUB_MODELS);
+                    (e.isTemporary() ? "Try again in a few minutes" : "Check the name")
+                            + ", or ask an administrator to download the model and add " + name.repository() + " to "
+                            + AccessSettings.HUB_MODELS);
         }
     }
 }

@@ -51,6 +51,7 @@ record Confinement(Access access, JobClient jobs, Executor blocking) {
                 switch (refused.kind()) {
                     case FORBIDDEN -> ErrorCode.FORBIDDEN.problem(refused.getMessage(), refused.hint());
                     case MISSING -> ErrorCode.FILES_MISSING.problem(refused.getMessage(), refused.hint());
+                    case UNAVAILABLE -> ErrorCode.UNAVAILABLE.problem(refused.getMessage(), refused.hint());
                     case INVALID ->
                         Problem.of(new JobAnswer.Refused(
                                 JobAnswer.Cause.INVALID_RECIPE, refused.getMessage(), refused.hint()));

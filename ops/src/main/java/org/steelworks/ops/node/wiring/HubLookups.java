@@ -113,7 +113,9 @@ final class HubLookups extends BehaviorInterceptor<Command, Command> {
             } catch (HubException e) {
                 String folder = e.mayBePath(use.name()) ? "there is no such folder, and " : "";
                 return Optional.of(new JobAnswer.Refused(
-                        JobAnswer.Cause.INVALID_RECIPE,
+                        e.isTemporary() && !e.mayBePath(use.name())
+                                ? JobAnswer.Cause.UNAVAILABLE
+                                : JobAnswer.Cause.INVALID_RECIPE,
                         use.key() + ": " + use.name() + ": " + folder + e.reason(),
                         e.hint()));
             }

@@ -92,6 +92,15 @@ class HubAccessTest {
     }
 
     @Test
+    void shouldNotCallARateLimitForbidden() {
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=55");
+        assertThatThrownBy(() -> require(NAME, "")).isInstanceOfSatisfying(AccessRefused.class, e -> {
+            assertThat(e.kind()).isEqualTo(AccessRefused.Kind.UNAVAILABLE);
+            assertThat(e.hint()).startsWith("Try again");
+        });
+    }
+
+    @Test
     void shouldNotTrustTheCacheWhileTheHubIsDown() {
         server.fault = exchange -> LocalHub.refuse(exchange, 503, "Retry-After", "0");
         assertRefused(NAME, "", "steel.access.hub-models");

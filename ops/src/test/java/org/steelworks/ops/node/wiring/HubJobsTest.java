@@ -160,6 +160,15 @@ class HubJobsTest {
     }
 
     @Test
+    void aBusyHubDoesNotMakeARecipeInvalid() {
+        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
+        TestProbe<JobAnswer> answers = KIT.createTestProbe();
+        scheduler(KIT.createTestProbe(), SOON).tell(submit(SFT, answers));
+        assertThat(answers.expectMessageClass(JobAnswer.Refused.class, SOON).cause())
+                .isEqualTo(JobAnswer.Cause.UNAVAILABLE);
+    }
+
+    @Test
     void theSchedulerAnswersOthersWhileTheHubIsSlow() {
         server.fault = exchange -> {
             go.await();
