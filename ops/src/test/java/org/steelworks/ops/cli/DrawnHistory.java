@@ -161,7 +161,7 @@ final class DrawnHistory {
                     case "pretrain" -> "{'text': 'X comes before X, and X is next.'}";
                     case "sft" -> "{'instruction': 'X?', 'output': 'X!'}";
                     case "dpo" -> "{'prompt': 'X?', 'chosen': 'X', 'rejected': 'no'}";
-                    default -> "{'prompt': 'X?', 'answer': 'X'}";
+                    default -> "{'prompt': 'X?', 'answer': '1'}";
                 };
         return form.replace("X", word).replace("'", "\"");
     }
