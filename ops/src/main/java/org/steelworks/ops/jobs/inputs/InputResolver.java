@@ -8,6 +8,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.job.JobInputs;
+import org.steelworks.core.recipe.KeptInputs;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RecipeUse;
@@ -64,6 +66,9 @@ public final class InputResolver {
     /** Runs that were followed already. The starting model of one may be a step of itself. */
     private final Set<Path> replayed = new HashSet<>();
 
+    /** The models that those runs name. They may be deleted, because a run keeps its own copies. */
+    private final Set<Path> copied = new HashSet<>();
+
     public InputResolver(InputCheck check, HubSettings hub, TaskProgress progress) {
         this.progress = progress;
         this.check = check;
@@ -86,7 +91,11 @@ public final class InputResolver {
      * @throws InvalidInput if a file that it leads to is not valid
      */
     public JobInputs resolve(String text, String name, Path folder) {
-        uses(text, name, folder).forEach(this::follow);
+        // a fork names the same models as its parent, which therefore comes first
+        uses(text, name, folder).stream()
+                .sorted(Comparator.comparing(
+                        use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
+                .forEach(this::follow);
         return new JobInputs(
                 all(Input.Read.class, read -> read.path().normalize().toString()),
                 all(Input.RunOutput.class, output -> output.run().toString()),
@@ -301,13 +310,16 @@ public final class InputResolver {
                     throw invalid(key, run, "is a verification, not a training run");
                 }
                 Purpose purpose = file.purpose() == Purpose.OUTPUT ? Purpose.HELD_CHECKPOINTS : file.purpose();
+                if (purpose == Purpose.MODEL && KeptInputs.hasBegun(run)) {
+                    copied.add(file.path());
+                }
                 follow(new RecipeUse.File(inner, purpose, file.path(), file.hub()));
             }
         }
         if (Files.exists(run.resolve(ROWS))) {
             JsonNode made = json(key, run.resolve(ROWS));
-            recordedModel(key, recorded(made, "start"));
-            recordedModel(key, recorded(made, "tokenizer"));
+            recordedModel(key, KeptInputs.start(run).orElse(recorded(made, "start")));
+            recordedModel(key, KeptInputs.tokenizer(run).orElse(recorded(made, "tokenizer")));
             made.findValuesAsText("folder")
                     .forEach(rows -> read(key, run.resolve(ROWS).resolveSibling(rows)));
         }
@@ -347,7 +359,7 @@ public final class InputResolver {
     private boolean existing(String key, Path path) {
         read(key, path);
         boolean exists = Files.exists(path);
-        if (!exists) {
+        if (!exists && !copied.contains(path)) {
             check.missing(key, path);
         }
         return exists;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.access;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.job.JobInputs;
@@ -16,7 +17,11 @@ record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
     @Override
     public void require(Input input) {
         if (input instanceof Input.Read read) {
-            require(input, read.path(), isInside(listed.reads(), read.path()));
+            // RUN@STEP is listed as its run, and reads as a plain path once that run is deleted
+            Path path = Files.exists(read.path())
+                    ? read.path()
+                    : Path.of(read.path().toString().replaceFirst("@[0-9]+$", ""));
+            require(input, read.path(), isInside(listed.reads(), read.path()) || isInside(listed.reads(), path));
             links.require(read.key(), read.path());
         } else if (input instanceof Input.HubModel model) {
             require(

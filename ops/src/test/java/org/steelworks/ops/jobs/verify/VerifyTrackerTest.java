@@ -46,6 +46,14 @@ class VerifyTrackerTest {
     }
 
     @Test
+    void shouldGiveAProcessChaptersOfAnyThreadCount() {
+        Part part = new Part(Chapter.first(new Fingerprint(Map.of("threads", "1"))), 1, 10, 10);
+
+        assertThat(new VerifyTracker(List.of(part), List.of()).deal("p", new Fingerprint(Map.of("threads", "2"))))
+                .contains(part);
+    }
+
+    @Test
     void shouldLookForTheFirstDifferenceAlone() {
         VerifyTracker book = new VerifyTracker(List.of(A, B, new Part(FIRST, 21, 30, 40)), List.of());
         book.deal("p", ONE);

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.jobs.child.ChildTasks;
@@ -92,6 +93,26 @@ class JobInputsTest {
         start(sft(base), inputs);
         Files.createSymbolicLink(base.resolve("model.safetensors"), outside.resolve("weights"));
         assertThatThrownBy(() -> start(sft(base), inputs)).hasMessageContaining("leads out of the allowed folders");
+    }
+
+    @Test
+    void aRunCanBeForkedAfterItsStartingModelIsDeleted() throws IOException {
+        Path run = write("run/recipe.resolved.yaml", sft(base)).getParent();
+        write("run/ledger.jsonl", "{}");
+        Disk.delete(base);
+        String fork = sft(base).replace("kind: sft", "kind: sft\nfork: {run: " + run + ", step: 1}");
+
+        assertThat(start(fork, submit(fork)).reads()).contains(run.toString());
+        assertThatThrownBy(() -> submit(sft(base))).hasMessageContaining("there is no " + base);
+    }
+
+    @Test
+    void aJobResumesAfterTheRunOfItsStartingStepIsDeleted() throws IOException {
+        Path run = write("run/recipe.resolved.yaml", sft(base)).getParent();
+        JobInputs inputs = submit(sft(run + "@1"));
+        Disk.delete(run);
+
+        assertThat(start(sft(run + "@1"), inputs).reads()).doesNotContain(base.toString());
     }
 
     @Test
