@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +84,19 @@ public final class KeptInputs {
             LOG.debug("{} cannot be read", index, e);
             return false;
         }
+    }
+
+    /** The keys of a resolved recipe whose files the run in a folder no longer opens. */
+    public static Set<String> replacedKeys(String resolvedYaml, Path run) {
+        RecipeValues values =
+                RecipeReader.values(RecipeReader.parsed(resolvedYaml, RECIPE), RECIPE, run, Overrides.none(), false);
+        if (!values.kind().trains() || !hasBegun(run)) {
+            return Set.of();
+        }
+        apply(values, run);
+        Set<String> keys = new HashSet<>(values.copiedKeys());
+        keys.add("fork.run");
+        return keys;
     }
 
     /** Makes a training recipe use the copies of the run in {@code dir}. A fork uses those of its parent until it has begun. */

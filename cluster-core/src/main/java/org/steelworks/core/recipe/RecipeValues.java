@@ -255,6 +255,11 @@ final class RecipeValues {
         values.put(key, copy);
     }
 
+    /** The keys whose values are a run's own copies. */
+    Set<String> copiedKeys() {
+        return Set.copyOf(originals.keySet());
+    }
+
     void keepModel(ModelSpec model) {
         keptModel = model;
     }

@@ -32,6 +32,9 @@ public final class RepositoryFiles {
             "vocab.json",
             "tokenizer.json");
 
+    /** A control node parses the index during a download. A tensor takes about 100 bytes of it. */
+    private static final int MAX_INDEX_BYTES = 2 << 20;
+
     private RepositoryFiles() {}
 
     /**
@@ -59,6 +62,9 @@ public final class RepositoryFiles {
     public static List<String> weights(Path snapshot) throws HubException {
         if (!Files.isRegularFile(snapshot.resolve(INDEX))) {
             return List.of(SINGLE);
+        }
+        if (snapshot.resolve(INDEX).toFile().length() > MAX_INDEX_BYTES) {
+            throw badIndex("is larger than " + (MAX_INDEX_BYTES >> 20) + " MiB");
         }
         Set<String> names = new TreeSet<>();
         try {

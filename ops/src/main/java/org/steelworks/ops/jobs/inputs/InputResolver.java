@@ -91,8 +91,20 @@ public final class InputResolver {
      * @throws InvalidInput if a file that it leads to is not valid
      */
     public JobInputs resolve(String text, String name, Path folder) {
+        return resolve(uses(text, name, folder));
+    }
+
+    /** The same for a stored job, without the inputs that its run has copied into its folder. */
+    public JobInputs resolveStored(String text, Path dir) {
+        Set<String> replaced = KeptInputs.replacedKeys(text, dir);
+        return resolve(uses(text, RunFolder.RECIPE, dir).stream()
+                .filter(use -> !replaced.contains(use.key()))
+                .toList());
+    }
+
+    private JobInputs resolve(List<RecipeUse> uses) {
         // a fork names the same models as its parent, which therefore comes first
-        uses(text, name, folder).stream()
+        uses.stream()
                 .sorted(Comparator.comparing(
                         use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
                 .forEach(this::follow);
@@ -193,7 +205,8 @@ public final class InputResolver {
                     recordedModel(key, recorded(json(key, run.resolve(ROWS)), "start"));
                 }
             }
-            if (Files.exists(run.resolve(RunFolder.RECIPE)) && Files.exists(run.resolve("tokenizer/tokenizer.json"))) {
+            if (Files.exists(run.resolve(RunFolder.RECIPE))
+                    && KeptInputs.tokenizer(run).isPresent()) {
                 // the run has all that is looked for
                 break;
             }

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.TaskProgress;
-import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.hub.HubSettings;
 import org.steelworks.ops.jobs.inputs.InputResolver;
 
@@ -24,8 +23,7 @@ record StartCheck(String recipe, Path dir, ListedAccess listed, HubSettings hub)
     @Override
     public JobInputs run(TaskProgress progress) throws IOException {
         try {
-            return RecipeAccess.refusing(
-                    () -> new InputResolver(listed, hub, progress).resolve(recipe, RunFolder.RECIPE, dir));
+            return RecipeAccess.refusing(() -> new InputResolver(listed, hub, progress).resolveStored(recipe, dir));
         } catch (AccessRefused e) {
             throw new IOException(e.getMessage() + ". " + e.hint(), e);
         }

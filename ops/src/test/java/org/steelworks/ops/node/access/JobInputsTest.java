@@ -17,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.HubSettings;
 
@@ -113,6 +115,21 @@ class JobInputsTest {
         Disk.delete(run);
 
         assertThat(start(sft(run + "@1"), inputs).reads()).doesNotContain(base.toString());
+    }
+
+    @Test
+    void aRunThatHasBegunDoesNotDependOnItsOriginals() throws IOException {
+        Path parent = write("run/recipe.resolved.yaml", sft(base));
+        String recipe = sft(adapter("../base")) + "fork: {run: " + parent.getParent() + "}";
+        JobInputs inputs = submit(recipe);
+        Files.copy(TinyModel.write(dir.resolve("start")).resolve("config.json"), dir.resolve(KeptInputs.CONFIG));
+        write(dir + "/recipe.resolved.yaml", recipe);
+        write(dir + "/examples/rows.json", "{}");
+        write(dir + "/ledger.jsonl", "{}\n");
+
+        adapter(outside.toString());
+        Files.writeString(parent, sft(outside));
+        assertThat(start(recipe, inputs).reads()).containsExactly(root + "/rows");
     }
 
     @Test

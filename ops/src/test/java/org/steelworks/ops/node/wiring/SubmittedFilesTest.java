@@ -92,14 +92,14 @@ class SubmittedFilesTest {
             for (String part : List.of("xl/workbook.xml", "xl/_rels/workbook.xml.rels")) {
                 zip.putNextEntry(new ZipEntry(part));
                 zip.write("<a><!--".getBytes(StandardCharsets.UTF_8));
-                for (int i = 0; i < 100; i++) {
+                for (int i = 0; i < 17; i++) {
                     zip.write(megabyte);
                 }
                 zip.write("--></a>".getBytes(StandardCharsets.UTF_8));
             }
         }
-        assertThat(submit(sft(model, book), 422).path("detail").asText())
-                .contains(book.toString(), "memory limit of 256 MiB");
+        assertThat(submit(sft(model, book), 202).at("/examples/0/lines").toString())
+                .contains("book.xlsx", "more than 16 MiB");
     }
 
     @Test
