@@ -37,9 +37,9 @@ class ControlProcessSystemTest {
             await().atMost(Duration.ofMinutes(2)).until(() -> steel("jobs").exitCode() == 0);
 
             String job = succeeds("submit", recipe, "--dir", folder.resolve("run"), "--follow");
-            String fork = succeeds("fork", job, "--at", 1, "--follow");
+            String fork = succeeds("fork", job, "--at", 1);
+            succeeds("download", fork, "--wait", "--out", folder.resolve("downloaded"));
             succeeds("ledger", "verify", job);
-            succeeds("download", fork, "--out", folder.resolve("downloaded"));
 
             assertThat(Files.readAllLines(Path.of("/proc/" + node.pid() + "/maps")))
                     .anyMatch(line -> line.contains("libjvm"))
