@@ -11,6 +11,7 @@ import java.util.Map;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.jobs.machine.CudaDevices;
+import org.steelworks.ops.jobs.machine.OomScore;
 import org.steelworks.ops.jobs.machine.WorkerJvm;
 
 /**

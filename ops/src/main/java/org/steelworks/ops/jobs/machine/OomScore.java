@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.process;
+package org.steelworks.ops.jobs.machine;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the kernel's OOM killer choose a worker before its node, whose {@code oom_score_adj} the worker inherits. */
-final class OomScore {
+/** Makes the kernel's OOM killer choose a child process before its node, whose {@code oom_score_adj} the child inherits. */
+public final class OomScore {
     private static final Logger LOG = LoggerFactory.getLogger(OomScore.class);
 
     /** Counts as half of the machine's memory, which is more than a node's largest heap. */
@@ -18,13 +18,13 @@ final class OomScore {
     private OomScore() {}
 
     /** Raises the adjustment of a child process. That needs no privilege, and a failure is only logged. */
-    static void raise(long pid) {
+public static void raise(long pid) {
         Path file = Path.of("/proc", Long.toString(pid), "oom_score_adj");
         try {
             int inherited = Integer.parseInt(Files.readString(file).strip());
             Files.writeString(file, Integer.toString(Math.min(MAX, inherited + ABOVE_NODE)));
         } catch (IOException | NumberFormatException e) {
-            LOG.info("worker process {} keeps the OOM score adjustment of its node: {}", pid, e.toString());
+            LOG.info("process {} keeps the OOM score adjustment of its node: {}", pid, e.toString());
         }
     }
 }
