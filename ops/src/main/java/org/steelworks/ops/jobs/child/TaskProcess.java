@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.ops.jobs.machine.MachineText;
+import org.steelworks.ops.jobs.machine.OomScore;
 import org.steelworks.ops.jobs.machine.WorkerJvm;
 
 /** A child JVM that runs one task at a time. The thread that waits for the task also watches the child's memory. */
@@ -56,6 +57,7 @@ final class TaskProcess {
         child = ChildProcess.start(
                 new ProcessBuilder(WorkerJvm.command(heapMb, limits.memoryMb(), flags, TaskMain.class.getName())),
                 this::log);
+        OomScore.raise(child.pid());
         Daemons.start("steel-task-messages", this::listen);
         send(new HashMap<>(System.getProperties()));
     }

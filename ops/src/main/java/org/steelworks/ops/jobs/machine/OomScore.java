@@ -18,7 +18,7 @@ public final class OomScore {
     private OomScore() {}
 
     /** Raises the adjustment of a child process. That needs no privilege, and a failure is only logged. */
-public static void raise(long pid) {
+    public static void raise(long pid) {
         Path file = Path.of("/proc", Long.toString(pid), "oom_score_adj");
         try {
             int inherited = Integer.parseInt(Files.readString(file).strip());

@@ -28,6 +28,12 @@ public final class ClassArchiveWarmup {
     private static final Pattern WORKER_CLASSES = Pattern.compile(
             "(org/steelworks/(gpu|checkpoint|core/(aeron|digest|frame|generation|protocol|step|tcp))/.*)\\.class");
 
+    /** Tasks read recipes, examples and models with these. */
+    private static final Pattern TASK_CLASSES = Pattern.compile(
+            "((org/steelworks/(core/(example|family|model|recipe|spec)|data/(finetune|shard)|eval/inference"
+                    + "|text/(bpe|chat|merges|tokens)|ops/(node/access|jobs/(child|data|files|finetune|inputs|train)))"
+                    + "|com/fasterxml/jackson/(core|databind|dataformat/yaml)|org/yaml/snakeyaml)/.*)\\.class");
+
     private static final long LINK_SECONDS = 60;
 
     private ClassArchiveWarmup() {}
@@ -74,7 +80,7 @@ public final class ClassArchiveWarmup {
                 try (JarFile jar = new JarFile(entry)) {
                     for (JarEntry file : Collections.list(jar.entries())) {
                         Matcher name = WORKER_CLASSES.matcher(file.getName());
-                        if (name.matches()) {
+                        if (name.matches() || name.usePattern(TASK_CLASSES).matches()) {
                             Class.forName(name.group(1).replace('/', '.'), false, ClassLoader.getSystemClassLoader());
                         }
                     }
