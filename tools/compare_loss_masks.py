@@ -136,7 +136,8 @@ class Rule:
     def adapt(self, row: Json) -> tuple[list[Json], list[Json] | None]:
         """Writes the tools, calls and results that the template would drop as message text."""
         messages: list[Json] = []
-        for message in map(with_string_arguments if self.needs_strings else dict, row["messages"]):
+        for original in row["messages"]:
+            message = with_string_arguments(original) if self.needs_strings else dict(original)
             if "tool_calls" in message and not self.has_calls:
                 calls = [f"<tool_call>\n{compact(c['function'])}\n</tool_call>" for c in message.pop("tool_calls")]
                 message["content"] = "\n".join(filter(None, [message["content"], *calls]))
