@@ -95,8 +95,8 @@ class EpochTest {
                         RecipePasses.ofJob(recipe).toString()))
                 .allSatisfy(said -> assertThat(said)
                         .contains(
-                                "0.56 passes over " + folder.resolve("large.jsonl") + " (36 samples)",
-                                "5.00 passes over " + folder.resolve("small.jsonl"),
+                                "0.56 passes through " + folder.resolve("large.jsonl") + " (36 samples)",
+                                "5.00 passes through " + folder.resolve("small.jsonl"),
                                 "small.jsonl is repeated far more")
                         .doesNotContain("large.jsonl is repeated"));
     }
@@ -114,7 +114,7 @@ class EpochTest {
                 """);
 
         assertThat(RecipePasses.ofJob(OnePromptTest.read(file, List.of())).toString())
-                .contains("1.00 passes over", "9.00 passes over", "train-2 is repeated far more");
+                .contains("1.00 passes through", "9.00 passes through", "train-2 is repeated far more");
     }
 
     @Test
@@ -168,7 +168,7 @@ class EpochTest {
                     .containsExactlyInAnyOrderElementsOf(
                             LongStream.range(0, spec.train().steps()).boxed().toList());
         }
-        assertThat(TuningRun.examples(spec, run)).contains("1.00 passes over").doesNotContain("repeated");
+        assertThat(TuningRun.examples(spec, run)).contains("1.00 passes through").doesNotContain("repeated");
     }
 
     /** A step has one sample. */

@@ -10,7 +10,7 @@ public record SourcePasses(List<Passes> sources) {
     /** A source is not warned of below this number of passes. */
     private static final double REPEATED = 2;
 
-    /** Nor below this multiple of the passes over the other sources together. */
+    /** Nor below this multiple of the passes through the other sources together. */
     private static final double FAR_MORE = 4;
 
     /**
@@ -21,7 +21,7 @@ public record SourcePasses(List<Passes> sources) {
     public record Source(String path, double weight, long samples) {}
 
     /**
-     * The passes over a source.
+     * The passes through a source.
      *
      * @param samples 0 where they are not known
      * @param passes 0 where they are not known
@@ -49,7 +49,7 @@ public record SourcePasses(List<Passes> sources) {
     public List<String> lines() {
         return sources.stream()
                 .filter(source -> source.passes() > 0)
-                .map(source -> number(source.passes()) + " passes over " + InputReport.visible(source.path())
+                .map(source -> number(source.passes()) + " passes through " + InputReport.visible(source.path())
                         + (source.samples() == 0
                                 ? ""
                                 : String.format(
