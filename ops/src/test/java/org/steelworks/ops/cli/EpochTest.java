@@ -168,7 +168,9 @@ class EpochTest {
                     .containsExactlyInAnyOrderElementsOf(
                             LongStream.range(0, spec.train().steps()).boxed().toList());
         }
-        assertThat(TuningRun.examples(spec, run)).contains("1.00 passes through").doesNotContain("repeated");
+        assertThat(TuningRun.examples(spec, run))
+                .contains("1.00 passes through")
+                .doesNotContain("repeated");
     }
 
     /** A step has one sample. */

@@ -6,10 +6,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.core.generation.Fingerprint;
 
 /** {@code ledger verify}: what two workers trained is computed again by one device. */
 @Timeout(300)
@@ -123,9 +129,34 @@ class LedgerCommandSystemTest {
         assertThat(text).contains("threads_per_worker: 1");
         Files.writeString(recipe, text.replace("threads_per_worker: 1", "threads_per_worker: 2"));
 
+        CliRun ownThreads = verify("--from", 21, "--to", 22);
+        assertThat(ownThreads.exitCode()).as(ownThreads.err()).isZero();
+        assertThat(ownThreads.err())
+                .as("a replay uses the threads of its chapter")
+                .doesNotContain("fingerprint");
+
+        recordOtherCpu(run.resolve("checkpoints/step-00000020").resolve(Manifest.FILE));
+        recordOtherCpu(run.resolve("checkpoints/step-00000030").resolve(Manifest.FILE));
         assertThat(verify("--from", 21, "--to", 22).err())
-                .contains("fingerprint item 'threads' is '2', the run has '1'")
-                .contains("bits may differ");
+                .contains("fingerprint item 'cpu.vendor'", "the run has 'Other'", "bits may differ");
+    }
+
+    private static void recordOtherCpu(Path file) throws IOException {
+        Manifest manifest = ManifestText.parse(Files.readAllBytes(file), file.toString());
+        CheckpointFacts facts = manifest.facts();
+        Map<String, String> items = new HashMap<>(facts.fingerprint().items());
+        items.put("cpu.vendor", "Other");
+        CheckpointFacts other = new CheckpointFacts(
+                facts.recipeDigest(),
+                new Fingerprint(items),
+                facts.step(),
+                facts.appliedSteps(),
+                facts.dataLedger(),
+                facts.nextSample(),
+                facts.model(),
+                facts.tokenizerDigest(),
+                facts.base());
+        Files.write(file, ManifestText.write(Manifest.of(other, manifest.buckets())));
     }
 
     private CliRun verify(Object... options) {
