@@ -75,7 +75,9 @@ class PatternGrammarTest {
                 texts.add(texts.get(i) + next);
             }
         }
-        for (int i = 0; i < Integer.getInteger("steel.patterns", 300); i++) {
+        int patterns = Integer.getInteger("steel.patterns", 300);
+        int tooLarge = 0;
+        for (int i = 0; i < patterns; i++) {
             String pattern = pick("^", "^", "") + randomPattern(4, true) + pick("$", "$", "");
             Pattern judge = Pattern.compile(pattern);
             int least = random.nextInt(3);
@@ -85,11 +87,19 @@ class PatternGrammarTest {
                     .filter(text -> text.length() >= least && text.length() <= most)
                     .filter(judge.asPredicate())
                     .toList();
-            if (expected.isEmpty()) {
-                assertThatThrownBy(() -> automaton(pattern, least, most), label).hasMessageContaining("unsatisfiable");
+            Automaton automaton;
+            try {
+                automaton = automaton(pattern, least, most);
+            } catch (RefusedSchema e) {
+                if (e.getMessage().contains("too large")) {
+                    tooLarge++;
+                } else {
+                    assertThat(e).as(label).hasMessageContaining("unsatisfiable");
+                    assertThat(expected).as(label).isEmpty();
+                }
                 continue;
             }
-            Automaton automaton = automaton(pattern, least, most);
+            assertThat(expected).as(label).isNotEmpty();
             assertThat(texts.stream()
                             .filter(text -> automaton.matches('"' + text + '"'))
                             .toList())
@@ -97,6 +107,8 @@ class PatternGrammarTest {
                     .isEqualTo(expected);
             assertThat(generate(automaton)).as(label).containsPattern(judge);
         }
+        // An unanchored pattern with counts can need exponentially many states. Such refusals must stay rare.
+        assertThat(tooLarge).isLessThanOrEqualTo(patterns / 1000);
     }
 
     /** The patterns with look-ahead are those of zod 4.1 and Pydantic 2.12. */
