@@ -1,0 +1,324 @@
+package org.steelworks.ops.node.process;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.node.process.WorkerActor.Command;
+
+/**
+ * Keeps the process of one slot running. Used on the thread of the slot's actor.
+ *
+ * <p>States: STARTING → up → BACKOFF (it ended) → STARTING …, or FAILED when it keeps ending alike before it is up. A failed slot is
+ * tried again now and then, and on request.
+ */
+final class SlotProcess {
+    /** A process that is not up so long after its start is killed; on a busy machine the start takes a minute. */
+    private static final Duration UP_WITHIN = Duration.ofMinutes(3);
+
+    private static final Duration REATTACH_AGAIN = Duration.ofMillis(250);
+    private static final String REATTACH_TIMER = "reattach";
+    private static final String UP_TIMER = "up";
+    private static final String START_TIMER = "start";
+
+    record Ended(long incarnation, int exitCode) implements Command {}
+
+    record Start() implements Command {}
+
+    record NotUp(long incarnation) implements Command {}
+
+    record ReattachAgain() implements Command {}
+
+    /** What the rest of the slot learns about the process. */
+    interface Listener {
+        void starting();
+
+        /** @param killed whether the slot itself killed the process */
+        void ended(WorkerProcess ended, int exitCode, Reason why, boolean killed);
+
+        /** The slot was given up, or is usable again. */
+        void givenUp(boolean givenUp);
+
+        void changed();
+    }
+
+    private final ActorContext<Command> context;
+    private final TimerScheduler<Command> timers;
+    private final WorkerId worker;
+    private final WorkerSettings settings;
+    private final WorkerStreams streams;
+    private final ActorRef<WorkerProtocol.FromWorker> inbox;
+    private final RestartSchedule schedule;
+    private final Clock clock;
+    private final Listener listener;
+    private WorkerProcess process;
+    private ActorRef<WorkerProtocol.ToWorker> up;
+    /** Serialized path of the process's actor, or null until the process has first been up. */
+    private String processActor;
+
+    private SlotStatus.State state = SlotStatus.State.STARTING;
+    private RestartSchedule.History history = RestartSchedule.History.NONE;
+    private long incarnation;
+    private int starts;
+    private Reason killedBecause = Reason.NONE;
+    private Reason lastFailure = Reason.NONE;
+    private Instant lastProgress;
+    /** Given up: a process that runs is a try, of which nobody hears before it is up. */
+    private boolean givenUp;
+
+    private long staleFrames;
+    private long nativeArrays;
+
+    SlotProcess(
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            WorkerId worker,
+            WorkerSettings settings,
+            WorkerStreams streams,
+            ActorRef<WorkerProtocol.FromWorker> inbox,
+            RestartSchedule schedule,
+            Clock clock,
+            Listener listener) {
+        this.context = context;
+        this.timers = timers;
+        this.worker = worker;
+        this.settings = settings;
+        this.streams = streams;
+        this.inbox = inbox;
+        this.schedule = schedule;
+        this.clock = clock;
+        this.listener = listener;
+    }
+
+    /** The newest process, which may have ended. */
+    Member member() {
+        return new Member(worker, incarnation);
+    }
+
+    boolean runs(Member member) {
+        return process != null && member.incarnation() == incarnation;
+    }
+
+    boolean isUp() {
+        return up != null;
+    }
+
+    /** Whether the process has been up, perhaps only under the slot's previous actor. */
+    boolean wasUp() {
+        return processActor != null;
+    }
+
+    boolean isGivenUp() {
+        return givenUp;
+    }
+
+    /** The process must be up. */
+    void tell(WorkerProtocol.ToWorker message) {
+        up.tell(message);
+    }
+
+    void heard() {
+        lastProgress = clock.instant();
+    }
+
+    void failed(Reason why) {
+        lastFailure = why;
+    }
+
+    void start() {
+        incarnation = Math.max(incarnation + 1, clock.millis());
+        killedBecause = Reason.NONE;
+        staleFrames = 0;
+        nativeArrays = 0;
+        listener.starting();
+        try {
+            String nodeActor = ActorRefResolver.get(context.getSystem()).toSerializationFormat(inbox);
+            process = WorkerProcess.start(
+                    settings, worker, incarnation, streams.next(worker.slot()), nodeActor, System.nanoTime());
+        } catch (IOException e) {
+            process = null;
+            String advice = ProcessLimits.advice(e);
+            String why = advice.isEmpty() ? String.valueOf(e.getMessage()) : advice;
+            decide(
+                    new RestartSchedule.End("its process cannot be started: " + why, false, 0),
+                    ReasonCode.PROCESS_NOT_STARTED.of(why));
+            return;
+        }
+        starts++;
+        watchProcess();
+        context.getLog().info("worker {} starts as pid {}, incarnation {}", worker, process.pid(), incarnation);
+        to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.STARTING);
+    }
+
+    private void watchProcess() {
+        long of = incarnation;
+        context.pipeToSelf(process.ended(), (code, failure) -> new Ended(of, failure == null ? code : -1));
+        timers.startSingleTimer(UP_TIMER, new NotUp(of), UP_WITHIN);
+    }
+
+    void adopt(KeptWorkers.Kept before) {
+        process = before.process();
+        processActor = before.actor();
+        incarnation = process.incarnation();
+        starts = before.starts();
+        watchProcess();
+        context.getLog().info("worker {} keeps pid {} and its state", worker, process.pid());
+        timers.startTimerWithFixedDelay(REATTACH_TIMER, new ReattachAgain(), Duration.ZERO, REATTACH_AGAIN);
+        listener.changed();
+    }
+
+    void reattach() {
+        if (up != null || processActor == null) {
+            timers.cancel(REATTACH_TIMER);
+        } else {
+            ActorRefResolver.get(context.getSystem())
+                    .<WorkerProtocol.ToWorker>resolveActorRef(processActor)
+                    .tell(new WorkerProtocol.Reattach(inbox));
+        }
+    }
+
+    /** Returns whether the report came from this slot's process. */
+    boolean onUp(WorkerProtocol.Up now) {
+        if (process == null || now.pid() != process.pid()) {
+            context.getLog()
+                    .warn(
+                            "worker {}: pid {} reports that it is up, but does not belong to this slot",
+                            worker,
+                            now.pid());
+            return false;
+        }
+        up = now.worker();
+        processActor = ActorRefResolver.get(context.getSystem()).toSerializationFormat(up);
+        timers.cancel(UP_TIMER);
+        back();
+        return true;
+    }
+
+    void onCounted(WorkerProtocol.Counted counted) {
+        if (process != null && counted.pid() == process.pid()) {
+            staleFrames = counted.staleFrames();
+            nativeArrays = counted.nativeArrays();
+            listener.changed();
+        }
+    }
+
+    void onNotUp(NotUp late) {
+        if (process != null && process.incarnation() == late.incarnation() && up == null) {
+            kill(ReasonCode.NOT_UP.of(UP_WITHIN.toSeconds()));
+        }
+    }
+
+    void kill(Reason why) {
+        if (process != null) {
+            context.getLog().warn("worker {} pid {} is killed: {}", worker, process.pid(), why);
+            killedBecause = why;
+            process.kill();
+        }
+    }
+
+    void onEnded(Ended ended) {
+        if (process == null || process.incarnation() != ended.incarnation()) {
+            return;
+        }
+        timers.cancel(UP_TIMER);
+        boolean wasUp = wasUp();
+        Reason why = process.describe(ended.exitCode(), killedBecause);
+        long life = process.lifeMs(System.nanoTime());
+        listener.ended(process, ended.exitCode(), why, !killedBecause.isEmpty());
+        process = null;
+        up = null;
+        processActor = null;
+        String kind = killedBecause.isEmpty() ? WorkerProcess.kind(ended.exitCode()) : killedBecause.english();
+        decide(new RestartSchedule.End(kind, wasUp, life), why);
+    }
+
+    private void decide(RestartSchedule.End end, Reason why) {
+        RestartSchedule.Decision decision = schedule.decide(history, end);
+        history = decision.history();
+        lastFailure = decision.restart()
+                ? why.with(ReasonCode.PROCESS_RESTARTS.of(decision.pauseMs()))
+                : ReasonCode.GIVEN_UP.of(history.same(), why);
+        if (decision.restart()) {
+            context.getLog().warn("worker {}: {}", worker, lastFailure);
+            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
+            to(givenUp ? SlotStatus.State.FAILED : SlotStatus.State.BACKOFF);
+        } else {
+            context.getLog().error("worker {}: {}", worker, lastFailure);
+            givenUp = true;
+            listener.givenUp(true);
+            timers.startSingleTimer(START_TIMER, new Start(), Duration.ofMillis(decision.pauseMs()));
+            to(SlotStatus.State.FAILED);
+        }
+    }
+
+    void restart() {
+        history = RestartSchedule.History.NONE;
+        back();
+        if (process != null) {
+            kill(ReasonCode.KILLED_ON_REQUEST.of());
+            return;
+        }
+        timers.cancel(START_TIMER);
+        start();
+    }
+
+    /** Runs may claim a slot that was given up. */
+    private void back() {
+        if (givenUp) {
+            givenUp = false;
+            listener.givenUp(false);
+        }
+    }
+
+    /** Leaves a process that is up to the slot's next actor, and ends any other. */
+    void keep(KeptWorkers kept, SlotClaim claim) {
+        if (processActor == null || !killedBecause.isEmpty()) {
+            end();
+            return;
+        }
+        kept.keep(
+                worker.slot(),
+                new KeptWorkers.Kept(process, processActor, starts, claim.setup(), claim.isFromElsewhere()));
+    }
+
+    void end() {
+        if (process != null) {
+            process.kill();
+        }
+    }
+
+    private void to(SlotStatus.State next) {
+        state = next;
+        listener.changed();
+    }
+
+    boolean hasFailed() {
+        return up == null && state == SlotStatus.State.FAILED;
+    }
+
+    /** @param whenUp the slot's state if its process is up */
+    SlotStatus status(SlotStatus.State whenUp, String run, long generation, long step) {
+        return new SlotStatus(
+                worker,
+                isUp() ? whenUp : state,
+                process == null ? 0 : process.pid(),
+                incarnation,
+                Math.max(0, starts - 1),
+                run,
+                lastFailure,
+                lastProgress,
+                staleFrames,
+                nativeArrays,
+                generation,
+                step);
+    }
+}

@@ -1,0 +1,307 @@
+package org.steelworks.ops.node.process;
+
+import java.time.Duration;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.progress.Progress;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.protocol.StepNotice;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.copy.RunCopies;
+import org.steelworks.ops.node.process.WorkerActor.Command;
+
+/**
+ * A slot's part in a run: it takes the run's claim, has the process open the run, and passes messages between process and coordinator. The
+ * claim outlives both. Used on the thread of the slot's actor.
+ */
+final class SlotRun {
+    /** A process that opens a run is killed after this long without progress. */
+    private static final Duration OFFER_WITHIN = Duration.ofMinutes(2);
+
+    private static final Duration ENTER_AGAIN = Duration.ofSeconds(1);
+    /** A live process sends several messages a second. */
+    private static final Duration SIGN_OF_LIFE_WITHIN = Duration.ofSeconds(2);
+
+    private static final String SILENT_TIMER = "silent";
+    private static final String ENTER_TIMER = "enter";
+
+    record EnterAgain() implements Command {}
+
+    record Fetched(Throwable failure) implements Command {}
+
+    record Sent(WorkerProtocol.Saved part, Throwable failure) implements Command {}
+
+    record CoordinatorGone(ActorRef<SlotProtocol.FromSlot> coordinator) implements Command {}
+
+    private final ActorContext<Command> context;
+    private final TimerScheduler<Command> timers;
+    private final WorkerId worker;
+    private final SlotProcess process;
+    private final SlotClaim claim;
+    private final RunCopies copies;
+    private final SlotTransfers transfers;
+    private final Runnable changed;
+    private final MemoryKills memoryKills = new MemoryKills();
+    private GpuFaults gpuFaults = new GpuFaults();
+    /** What the process said last of links that do not open, or null. It is a failure once a run lets the slot go for it. */
+    private Reason linkTrouble;
+
+    private boolean offered;
+    private long generation;
+    private long step;
+    /** When the process was told to open its run, or last made progress with that. */
+    private long enteredNs;
+
+    private Progress opening = Progress.NONE;
+
+    /** @param changed called when the slot's status has changed */
+    SlotRun(
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            WorkerId worker,
+            SlotProcess process,
+            SlotClaim claim,
+            RunCopies copies,
+            Runnable changed) {
+        this.context = context;
+        this.timers = timers;
+        this.worker = worker;
+        this.process = process;
+        this.claim = claim;
+        this.copies = copies;
+        this.changed = changed;
+        this.transfers = new SlotTransfers(worker, copies);
+    }
+
+    long generation() {
+        return generation;
+    }
+
+    long step() {
+        return step;
+    }
+
+    /** Continues the run of the slot's previous actor. */
+    void adopt(KeptWorkers.Kept before) {
+        claim.resume(before.setup(), before.elsewhere());
+        if (claim.isFromElsewhere()) {
+            copies.enters(claim.run(), worker);
+        }
+    }
+
+    void onProcessStarting() {
+        offered = false;
+        generation = 0;
+    }
+
+    void onProcessEnded(WorkerProcess ended, int exitCode, Reason why, boolean killed) {
+        timers.cancel(ENTER_TIMER);
+        timers.cancel(SILENT_TIMER);
+        boolean starved = !killed && ended.lackedMemory(exitCode);
+        Reason refusal = starved ? memoryKills.refusal(claim.run(), ended.lifeMs(System.nanoTime())) : Reason.NONE;
+        ended.gpuFault(exitCode).ifPresent(gpu -> gpuFaults.ended(gpu, why, claim.run(), System.nanoTime()));
+        claim.exited(ended.incarnation(), why, !killed && WorkerProcess.byItself(exitCode));
+        refuses(refusal);
+    }
+
+    void forgetGpuFaults() {
+        gpuFaults = new GpuFaults();
+    }
+
+    // ---- what coordinators say
+
+    void onToSlot(SlotProtocol.ToSlot message) {
+        if (message instanceof SlotProtocol.Claim wanted) {
+            onClaim(wanted);
+        } else if (message instanceof SlotProtocol.Deliver deliver) {
+            if (process.isUp() && process.runs(deliver.member()) && hasFiles(deliver.message())) {
+                passed(deliver.message());
+                process.tell(deliver.message());
+            }
+        } else if (message instanceof SlotProtocol.Expel expel) {
+            if (process.runs(expel.member())) {
+                process.kill(expel.reason());
+            }
+        } else if (message instanceof SlotProtocol.ExpelIfSilent expel) {
+            if (process.runs(expel.member())) {
+                timers.startSingleTimer(SILENT_TIMER, new WorkerActor.Kill(expel.reason()), SIGN_OF_LIFE_WITHIN);
+            }
+        } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
+            if (linkTrouble != null && release.reason().equals(linkTrouble.english())) {
+                process.failed(linkTrouble);
+                takesNoPart(release.run(), release.reason());
+            } else if (generation == 0) {
+                takesNoPart(release.run(), release.reason());
+            }
+            leave(release.reason());
+            changed.run();
+        }
+    }
+
+    /** Its owner may look here, and not at the cluster. */
+    private void takesNoPart(RunId run, String reason) {
+        context.getLog().warn("worker {} takes no part in run {}: {}", worker, run, reason);
+    }
+
+    /** Where the process is in its run, as far as this slot hears. */
+    private void passed(WorkerProtocol.ToWorker message) {
+        if (message instanceof WorkerProtocol.Enter enter) {
+            boolean other = generation != enter.plan().generation().number();
+            generation = enter.plan().generation().number();
+            step = Math.max(step, enter.plan().base().step());
+            if (other) {
+                changed.run();
+            }
+        } else if (message instanceof WorkerProtocol.Recorded recorded) {
+            step = recorded.step();
+        }
+    }
+
+    /** A plan whose files are not here yet is skipped: it is sent again until it is answered. */
+    private boolean hasFiles(WorkerProtocol.ToWorker message) {
+        if (!(message instanceof WorkerProtocol.Enter enter) || !claim.isFromElsewhere()) {
+            return true;
+        }
+        Base base = enter.plan().base();
+        if (copies.has(claim.setup(), base)) {
+            return true;
+        }
+        if (!transfers.isFetching()) {
+            context.pipeToSelf(transfers.fetch(claim.setup(), base), (done, failure) -> new Fetched(failure));
+        }
+        return false;
+    }
+
+    void onFetched(Fetched fetched) {
+        transfers.fetched(fetched.failure());
+    }
+
+    private void onClaim(SlotProtocol.Claim wanted) {
+        SlotClaim.Answer answer = claim.decide(wanted, System.nanoTime());
+        if (answer == SlotClaim.Answer.BUSY) {
+            claim.refuse(wanted);
+            return;
+        }
+        if (answer == SlotClaim.Answer.TAKE_OVER) {
+            leave("run " + wanted.setup().run()
+                    + " takes the slot, because the previous coordinator has been gone too long");
+        } else if (claim.isOutdatedBy(wanted.setup())) {
+            leave("the recipe of run " + claim.run() + " has changed");
+        }
+        ActorRef<SlotProtocol.FromSlot> before = claim.coordinator();
+        if (before != null && !before.equals(wanted.coordinator())) {
+            context.unwatch(before);
+        }
+        if (!wanted.coordinator().equals(before)) {
+            context.watchWith(wanted.coordinator(), new CoordinatorGone(wanted.coordinator()));
+        }
+        claim.take(wanted);
+        if (claim.isFromElsewhere()) {
+            copies.enters(claim.run(), worker);
+        }
+        enterRun();
+        changed.run();
+    }
+
+    void leave(String reason) {
+        timers.cancel(ENTER_TIMER);
+        timers.cancel(SILENT_TIMER);
+        if (process.isUp()) {
+            process.tell(new WorkerProtocol.Leave(claim.run(), reason));
+        } else if (process.wasUp()) {
+            // a kept process that has not answered yet cannot be told to drop its state
+            process.kill(Reason.plain(reason));
+        }
+        if (claim.coordinator() != null) {
+            context.unwatch(claim.coordinator());
+        }
+        copies.leaves(claim.run(), worker);
+        generation = 0;
+        step = 0;
+        claim.clear();
+    }
+
+    void enterRun() {
+        if (process.isUp() && claim.run() != null && !refuses(gpuFaults.refusal(claim.setup()))) {
+            offered = false;
+            enteredNs = System.nanoTime();
+            process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
+            timers.startTimerWithFixedDelay(ENTER_TIMER, new EnterAgain(), ENTER_AGAIN);
+        }
+    }
+
+    private RunSetup setup() {
+        return claim.isFromElsewhere() ? copies.local(claim.setup()) : claim.setup();
+    }
+
+    void onEnterAgain() {
+        if (!process.isUp() || claim.run() == null || offered) {
+            timers.cancel(ENTER_TIMER);
+        } else if (System.nanoTime() - enteredNs > OFFER_WITHIN.toNanos()) {
+            process.kill(ReasonCode.NO_RUN_ANSWER.of(claim.run(), OFFER_WITHIN.toSeconds()));
+        } else {
+            process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
+        }
+    }
+
+    void onCoordinatorGone(CoordinatorGone gone) {
+        claim.coordinatorGone(gone.coordinator(), System.nanoTime());
+    }
+
+    // ---- what the process says
+
+    void onFromProcess(WorkerProtocol.FromWorker message) {
+        Member member = message instanceof WorkerProtocol.FromMember from ? from.member() : null;
+        if (member == null || !process.runs(member)) {
+            context.getLog()
+                    .debug("worker {}: a message of {} is dropped, because that process is gone", worker, member);
+            return;
+        }
+        timers.cancel(SILENT_TIMER);
+        if (message instanceof WorkerProtocol.Opening still) {
+            enteredNs = still.progress().equals(opening) ? enteredNs : System.nanoTime();
+            opening = still.progress();
+            return;
+        }
+        if (!offered && (message instanceof WorkerProtocol.Offered || message instanceof WorkerProtocol.Refused)) {
+            offered = true;
+            timers.cancel(ENTER_TIMER);
+        }
+        if (message instanceof WorkerProtocol.Unreached unreached) {
+            linkTrouble = unreached.reason();
+        }
+        if (message instanceof WorkerProtocol.Saved part && claim.isFromElsewhere()) {
+            context.pipeToSelf(transfers.send(part), (done, failure) -> new Sent(part, failure));
+        } else if (message instanceof WorkerProtocol.Notified told
+                && told.notice() instanceof StepNotice.Heartbeat beat) {
+            claim.heard(new WorkerProtocol.Notified(told.run(), member, transfers.addTo(beat)));
+        } else {
+            claim.heard(message);
+        }
+    }
+
+    void onSent(Sent sent) {
+        WorkerProtocol.PartReport report = transfers.sent(sent.part(), sent.failure());
+        if (claim.serves(sent.part().run())) {
+            claim.heard(report);
+        }
+    }
+
+    /** Tells the slot's run of a refusal, unless it is empty. */
+    private boolean refuses(Reason refusal) {
+        if (!refusal.isEmpty()) {
+            process.failed(refusal);
+            takesNoPart(claim.run(), refusal.english());
+            claim.heard(new WorkerProtocol.Refused(claim.run(), process.member(), refusal));
+        }
+        return !refusal.isEmpty();
+    }
+}
