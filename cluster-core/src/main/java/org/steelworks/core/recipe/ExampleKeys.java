@@ -23,50 +23,50 @@ final class ExampleKeys {
     static void declare() {
         key(
                 "data.train",
-                new ValueType.Examples(false),
+                new SourceTypes.Examples(false),
                 mustBeGiven(),
                 TUNING,
                 "Training files and folders, their mixture weights, and which tokens count in the loss "
                         + "(learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
         key(
                 "data.validation",
-                new ValueType.Examples(true),
+                new SourceTypes.Examples(true),
                 builtIn(List.of()),
                 TUNING,
                 "Validation files, or {share: S} to hold out a fraction of the training examples.");
         key(
                 "data.format",
-                new ValueType.Choice(ExamplesSpec.FORMATS),
+                new ScalarTypes.Choice(ExamplesSpec.FORMATS),
                 builtIn("auto"),
                 TUNING,
                 "Format of the examples; auto: detected from each row's fields.");
         for (FieldRole role : FieldRole.values()) {
-            key(role.recipeKey(), new ValueType.TextOrNull(), builtIn(null), TUNING, description(role));
+            key(role.recipeKey(), new ScalarTypes.TextOrNull(), builtIn(null), TUNING, description(role));
         }
         key(
                 "data.template",
-                new ValueType.Choice(ExamplesSpec.TEMPLATES),
+                new ScalarTypes.Choice(ExamplesSpec.TEMPLATES),
                 builtIn("qwen"),
                 TUNING,
                 "Chat template; model: the model's own template, which is the default if it differs from qwen; plain:"
                         + " role names as text, the default for a model with neither a template nor ChatML tokens.");
         key(
                 "data.system",
-                new ValueType.TextOrNull(),
+                new ScalarTypes.TextOrNull(),
                 builtIn(null),
                 TUNING,
                 "System prompt for conversations that have none, in training and inference; null: the "
                         + "template's default.");
         key(
                 "data.thinking",
-                new ValueType.Choice(Keyed.keys(Thinking.class)),
+                new ScalarTypes.Choice(Keyed.keys(Thinking.class)),
                 builtIn("auto"),
                 TUNING,
                 "Whether a reasoning model is prompted to think, in training and inference; auto: the "
                         + "template's default.");
         key(
                 "data.special_in_text",
-                new ValueType.Choice(ExamplesSpec.SPECIAL_IN_TEXT),
+                new ScalarTypes.Choice(ExamplesSpec.SPECIAL_IN_TEXT),
                 builtIn("text"),
                 TUNING,
                 "How a special token written inside a message is encoded: as plain text or as that token.");
@@ -78,7 +78,7 @@ final class ExampleKeys {
                 "Maximum sequence length of an example, in tokens.");
         key(
                 "data.too_long",
-                new ValueType.Choice(
+                new ScalarTypes.Choice(
                         Arrays.stream(TooLong.values()).map(TooLong::key).toList()),
                 builtIn("drop"),
                 GIVEN_ROWS,
@@ -86,14 +86,14 @@ final class ExampleKeys {
                         + "or truncated exactly as LLaMA-Factory does.");
         key(
                 "data.packing",
-                new ValueType.Choice(List.of("none", "apart")),
+                new ScalarTypes.Choice(List.of("none", "apart")),
                 builtIn("none"),
                 SFT,
                 "Sequence packing. apart: short examples share a sequence, each with its own positions and "
                         + "attention mask.");
         key(
                 "data.max_bad",
-                new ValueType.Decimal(0, false, 1),
+                new ScalarTypes.Decimal(0, false, 1),
                 builtIn(0.05),
                 TUNING,
                 "Maximum fraction of invalid rows.");

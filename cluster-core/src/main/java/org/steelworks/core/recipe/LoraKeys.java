@@ -26,19 +26,19 @@ final class LoraKeys {
     static void declare() {
         RecipeKeys.key(
                 RANK,
-                new ValueType.Whole(0, MAX_RANK),
+                new ScalarTypes.Whole(0, MAX_RANK),
                 RecipeKey.Fallback.builtIn(0L),
                 RecipeKeys.TRAINING,
                 "Rank of a LoRA adapter, which is trained while the model stays frozen; 0: train all weights.");
         RecipeKeys.key(
                 ALPHA,
-                new ValueType.Decimal(0, true, Double.POSITIVE_INFINITY),
+                new ScalarTypes.Decimal(0, true, Double.POSITIVE_INFINITY),
                 RecipeKey.Fallback.builtIn(8.0),
                 RecipeKeys.TRAINING,
                 "The adapter's output is multiplied by lora.alpha / lora.rank.");
         RecipeKeys.key(
                 TARGETS,
-                new ValueType.Names(),
+                new ListTypes.Names(),
                 RecipeKey.Fallback.builtIn(List.of(ALL_LINEAR)),
                 RecipeKeys.TRAINING,
                 "Linear layers that get the adapter, such as [q_proj, v_proj]; all-linear: all but the head and"

@@ -55,7 +55,7 @@ public final class RecipeSchema {
         ObjectNode schema = key.type().schema().put("description", key.description());
         Object fallback = key.fallback().value();
         if (fallback instanceof Long number) {
-            if (key.type() instanceof ValueType.Replicas) {
+            if (key.type() instanceof ScalarTypes.Replicas) {
                 schema.put("default", key.type().write(fallback));
             } else {
                 schema.put("default", number);

@@ -14,7 +14,7 @@ import org.steelworks.core.spec.RunKind;
 
 /** Lists the paths and programs that a recipe and its stages name. It opens no file and asks no hub. */
 public final class RecipeUses {
-    /** Every key of type {@link ValueType.PathText} needs an entry: its type does not say whether it is read or written. */
+    /** Every key of type {@link PathTypes.PathText} needs an entry: its type does not say whether it is read or written. */
     private static final Map<String, Purpose> PATHS = Map.of(
             "checkpoint.dir", Purpose.OUTPUT,
             "prepare.out", Purpose.OUTPUT,
@@ -61,7 +61,7 @@ public final class RecipeUses {
         for (RecipeKey key : RecipeKeys.all()) {
             Object value = values.get(key.path());
             if (key.kinds().contains(kind) && value != null) {
-                if (key.type() instanceof ValueType.Stages) {
+                if (key.type() instanceof ListTypes.Stages) {
                     addStages((List<?>) value, name, folder);
                 } else {
                     addKey(prefix + key.path(), key, value, values.written(key.path()), folder);
@@ -94,17 +94,17 @@ public final class RecipeUses {
 
     private void addKey(String name, RecipeKey key, Object value, YamlValue written, Path folder) {
         ValueType type = key.type();
-        if (type instanceof ValueType.ModelText) {
+        if (type instanceof PathTypes.ModelText) {
             String text = ((YamlValue.Scalar) written).text();
             Purpose purpose = key.path().equals("eval.model") ? Purpose.SCORED_MODEL : Purpose.MODEL;
             uses.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
-        } else if (type instanceof ValueType.PathText path) {
+        } else if (type instanceof PathTypes.PathText path) {
             if (!path.words().contains((String) value)) {
                 Purpose purpose = Optional.ofNullable(PATHS.get(key.path()))
                         .orElseThrow(() -> new IllegalStateException("the key " + key.path() + " has no purpose"));
                 addPath(name, purpose, (String) value);
             }
-        } else if (type instanceof ValueType.Command && written instanceof YamlValue.Items words) {
+        } else if (type instanceof PathTypes.Command && written instanceof YamlValue.Items words) {
             if (!words.values().isEmpty()) {
                 uses.add(new RecipeUse.Program(
                         name,
@@ -119,7 +119,7 @@ public final class RecipeUses {
                     addPath(name, Purpose.DATA, shards.path());
                 } else if (element instanceof ExamplesSpec.Source examples) {
                     addPath(name, Purpose.DATA, examples.path());
-                } else if (type instanceof ValueType.Paths) {
+                } else if (type instanceof PathTypes.Paths) {
                     addPath(name, Purpose.DATA, (String) element);
                 }
             }

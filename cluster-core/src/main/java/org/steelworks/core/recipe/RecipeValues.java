@@ -215,7 +215,7 @@ final class RecipeValues {
         List<HubUse> uses = new ArrayList<>();
         for (RecipeKey key : RecipeKeys.all()) {
             if (key.kinds().contains(kind) && values.get(key.path()) instanceof HubName name) {
-                uses.add(new HubUse(key.path(), name, ((ValueType.ModelText) key.type()).part()));
+                uses.add(new HubUse(key.path(), name, ((PathTypes.ModelText) key.type()).part()));
             }
         }
         return uses;

@@ -60,7 +60,7 @@ public final class WeightDefault {
 
     private static Setting listing(Setting setting, String key, List<Source> sources) {
         return setting.key().equals(key) && !sources.isEmpty()
-                ? new Setting(key, new ValueType.Examples(false).write(sources), setting.origin())
+                ? new Setting(key, new SourceTypes.Examples(false).write(sources), setting.origin())
                 : setting;
     }
 }

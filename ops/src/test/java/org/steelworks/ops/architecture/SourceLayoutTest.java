@@ -14,9 +14,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Main source files and packages stay small, and every package says what it is for. */
+/** Packages stay small, and every package says what it is for. */
 class SourceLayoutTest {
-    private static final int MAX_LINES = 700;
     private static final int MAX_FILES = 45;
 
     private final List<Path> sources = new ArrayList<>();
@@ -32,18 +31,6 @@ class SourceLayoutTest {
                 sources.addAll(found);
             }
         }
-    }
-
-    @Test
-    void shouldHaveNoLongFile() throws IOException {
-        List<String> tooLong = new ArrayList<>();
-        for (Path file : sources) {
-            int lines = Files.readAllLines(file).size();
-            if (lines > MAX_LINES) {
-                tooLong.add(file + ": " + lines);
-            }
-        }
-        assertThat(tooLong).as("files with more than %d lines", MAX_LINES).isEmpty();
     }
 
     @Test

@@ -1,0 +1,107 @@
+package org.steelworks.core.recipe;
+
+import java.util.List;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.spec.PrepareSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.spec.VerificationSpec;
+
+/** Builds the specifications of jobs that do not train, and the cluster section of all jobs. */
+final class JobSpecs {
+    private JobSpecs() {}
+
+    static RunSpec cleaning(RecipeValues values) {
+        ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
+        PrepareSpec prepare = new PrepareSpec(
+                values.list("prepare.in", String.class),
+                values.text("prepare.recipe"),
+                ((List<?>) values.get("prepare.skip_operators"))
+                        .stream().map(String.class::cast).toList(),
+                values.text("prepare.out"),
+                values.text("prepare.document"),
+                values.text("prepare.encoding"),
+                (boolean) values.get("prepare.trace"),
+                ((Long) values.get("prepare.trace_sample")).intValue());
+        values.refuseIfWrong();
+        return new RunSpec(prepare, cluster);
+    }
+
+    static RunSpec verifying(RecipeValues values) {
+        long from = values.whole("verify.from");
+        long to = values.whole("verify.to");
+        if (to != 0 && from > to) {
+            values.contradiction(
+                    "verify.from",
+                    "the value " + from + " is after verify.to " + to,
+                    "Set verify.to to the last step, or to 0 for the newest step in the ledger");
+        }
+        values.refuseIfWrong();
+        return new RunSpec(
+                new VerificationSpec(values.text("verify.run"), values.text("verify.checkpoints"), from, to),
+                new ClusterSpec(1, values.count("cluster.workers.max"), 1, 1, ClusterSpec.OtherMachines.WAIT));
+    }
+
+    static RunSpec scoring(RecipeValues values) {
+        ClusterSpec cluster = cluster(values, 1, ClusterSpec.OtherMachines.WAIT);
+        List<String> tasks = values.list("eval.tasks", String.class);
+        if (tasks.isEmpty()
+                || tasks.stream().distinct().count() < tasks.size()
+                || !EvaluationSpec.TASKS.containsAll(tasks)) {
+            values.contradiction(
+                    "eval.tasks",
+                    "the value " + tasks + " is not a list of distinct, known tasks",
+                    "There are " + String.join(", ", EvaluationSpec.TASKS));
+        }
+        if (!EvaluationSpec.EXACT.equals(values.text("eval.reward")) && !tasks.contains("examples")) {
+            values.contradiction(
+                    "eval.reward",
+                    "a reward scores only the task examples",
+                    "Add examples to eval.tasks, or leave out eval.reward");
+        }
+        boolean chat = (boolean) values.get("eval.chat");
+        boolean letters = (boolean) values.get("eval.letters");
+        boolean reasoned = (boolean) values.get("eval.reasoned");
+        if ((letters && (chat || reasoned)) || ("lm-eval".equals(values.text("eval.style")) && (chat || reasoned))) {
+            values.contradiction(
+                    "eval.letters",
+                    "scoring by letter probabilities and scoring by chat answers are both selected",
+                    "Leave out eval.chat and eval.reasoned, or eval.letters and the style lm-eval");
+        }
+        values.refuseIfWrong();
+        return new RunSpec(
+                new EvaluationSpec(
+                        values.text("eval.model"),
+                        values.text("eval.tokenizer"),
+                        tasks,
+                        values.text("eval.data"),
+                        values.whole("eval.limit"),
+                        values.count("eval.few_shot"),
+                        chat,
+                        reasoned,
+                        (boolean) values.get("eval.partial"),
+                        (boolean) values.get("eval.letters"),
+                        values.text("eval.style"),
+                        values.text("eval.split"),
+                        values.text("eval.reward"),
+                        values.text("eval.checkpoints"),
+                        values.choice("eval.device", TrainSpec.Device.class),
+                        values.choice("eval.precision", TrainSpec.Precision.class)),
+                cluster);
+    }
+
+    static ClusterSpec cluster(RecipeValues values, long replicas, ClusterSpec.OtherMachines others) {
+        long min = values.whole("cluster.workers.min");
+        long max = values.whole("cluster.workers.max");
+        if (min > max) {
+            values.contradiction(
+                    "cluster.workers.min",
+                    "the value " + min + " is more than cluster.workers.max " + max,
+                    "Make min at most max");
+            values.refuseIfWrong();
+        }
+        return new ClusterSpec(
+                (int) min, (int) max, (int) replicas, values.count("cluster.threads_per_worker"), others);
+    }
+}

@@ -1,0 +1,158 @@
+package org.steelworks.core.recipe;
+
+import static org.steelworks.core.recipe.ValueType.items;
+import static org.steelworks.core.recipe.ValueType.scalar;
+import static org.steelworks.core.recipe.ValueType.typed;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.recipe.PathTypes.Paths;
+import org.steelworks.core.recipe.ScalarTypes.Decimal;
+import org.steelworks.core.recipe.YamlValue.Scalar;
+
+/** Types of keys that take a list of strings, numbers or recipes. */
+final class ListTypes {
+    private ListTypes() {}
+
+    /** A list of texts, maybe empty. */
+    record Texts() implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            List<String> texts = new ArrayList<>();
+            for (YamlValue element : items(value)) {
+                texts.add(scalar(element));
+            }
+            return texts;
+        }
+
+        @Override
+        public String allowed() {
+            return "a list of strings";
+        }
+
+        @Override
+        public String write(Object value) {
+            return Paths.quotedList((List<?>) value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return typed("array").set("items", typed("string"));
+        }
+    }
+
+    /** A list of numbers, maybe empty. */
+    record Numbers(ValueType element) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            List<Object> numbers = new ArrayList<>();
+            for (YamlValue number : items(value)) {
+                numbers.add(element.read(number, folder));
+            }
+            return numbers;
+        }
+
+        @Override
+        public String allowed() {
+            return "a list, each element " + element.allowed();
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return typed("array").set("items", element.schema());
+        }
+    }
+
+    /** One name, or a list of at least one. */
+    record Names() implements ValueType {
+        private static final Texts LIST = new Texts();
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            Object names = value instanceof YamlValue.Scalar ? List.of(scalar(value)) : LIST.read(value, folder);
+            if (((List<?>) names).isEmpty()) {
+                throw new WrongValue(value.place(), "is an empty list");
+            }
+            return names;
+        }
+
+        @Override
+        public String allowed() {
+            return "a name or a list of names";
+        }
+
+        @Override
+        public String write(Object value) {
+            return LIST.write(value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = LIST.schema().put("minItems", 1);
+            schema.putArray("type").add("array").add("string");
+            return schema;
+        }
+    }
+
+    /** Exactly two decay rates. */
+    record Betas() implements ValueType {
+        private static final Decimal RATE = new Decimal(0, false, 1);
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            if (!(value instanceof YamlValue.Items items) || items.values().size() != 2) {
+                throw new WrongValue(value.place(), "is " + value.described());
+            }
+            return List.of(
+                    RATE.read(items.values().get(0), folder),
+                    RATE.read(items.values().get(1), folder));
+        }
+
+        @Override
+        public String allowed() {
+            return "two numbers of at least 0 and below 1";
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return typed("array").put("minItems", 2).put("maxItems", 2).set("items", RATE.schema());
+        }
+    }
+
+    /** Recipes, each a path or written where it stands; read later, since one depends on those before. */
+    record Stages() implements ValueType {
+        private static final int MOST = 32;
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            List<YamlValue> stages = value instanceof YamlValue.Items items ? items.values() : List.of();
+            if (stages.isEmpty() || stages.size() > MOST) {
+                throw new WrongValue(value.place(), "is " + value.described());
+            }
+            for (YamlValue stage : stages) {
+                if (!(stage instanceof YamlValue.Fields || (stage instanceof Scalar path && path.text() != null))) {
+                    throw new WrongValue(stage.place(), "has " + stage.described() + " instead of a recipe");
+                }
+            }
+            return stages;
+        }
+
+        @Override
+        public String allowed() {
+            return "a list of 1 to " + MOST + " recipes, each a file or written inline";
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = typed("array").put("minItems", 1).put("maxItems", MOST);
+            schema.putObject("items")
+                    .putArray("anyOf")
+                    .add(typed("string"))
+                    .addObject()
+                    .put("$ref", "#");
+            return schema;
+        }
+    }
+}

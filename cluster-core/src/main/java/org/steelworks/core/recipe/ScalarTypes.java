@@ -1,0 +1,188 @@
+package org.steelworks.core.recipe;
+
+import static org.steelworks.core.recipe.ValueType.anyOf;
+import static org.steelworks.core.recipe.ValueType.quoted;
+import static org.steelworks.core.recipe.ValueType.scalar;
+import static org.steelworks.core.recipe.ValueType.text;
+import static org.steelworks.core.recipe.ValueType.typed;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.steelworks.core.spec.ClusterSpec;
+
+/** Types of keys that take one word, number or string. */
+final class ScalarTypes {
+    private ScalarTypes() {}
+
+    /** One of a few words. */
+    record Choice(List<String> words) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            String text = scalar(value);
+            if (words.contains(text)) {
+                return text;
+            }
+            String nearest = NearestName.of(text, words)
+                    .map(word -> " (did you mean " + word + "?)")
+                    .orElse("");
+            throw new WrongValue(value.place(), "is '" + text + "'" + nearest);
+        }
+
+        @Override
+        public String allowed() {
+            return words.size() == 1 ? words.get(0) : "one of " + String.join(", ", words);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = JSON.objectNode();
+            words.forEach(schema.putArray("enum")::add);
+            return schema;
+        }
+    }
+
+    /** A whole number in a range. */
+    record Whole(long min, long max) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            String text = scalar(value);
+            try {
+                long number = Long.parseLong(text.replace("_", ""));
+                if (number >= min && number <= max) {
+                    return number;
+                }
+            } catch (NumberFormatException e) {
+                throw new WrongValue(value.place(), "is " + value.described() + ", not a whole number");
+            }
+            throw new WrongValue(value.place(), "is " + text);
+        }
+
+        @Override
+        public String allowed() {
+            if (max == Long.MAX_VALUE || max == Integer.MAX_VALUE) {
+                return min == Long.MIN_VALUE ? "a whole number" : "a whole number of at least " + min;
+            }
+            return "a whole number from " + min + " to " + max;
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = typed("integer");
+            if (min != Long.MIN_VALUE) {
+                schema.put("minimum", min);
+            }
+            if (max != Long.MAX_VALUE) {
+                schema.put("maximum", max);
+            }
+            return schema;
+        }
+    }
+
+    /** A finite number of at least {@code min} and below {@code below}; above {@code min} where that is open. */
+    record Decimal(double min, boolean minOpen, double below) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            String text = scalar(value);
+            double number;
+            try {
+                number = new BigDecimal(text.replace("_", "")).doubleValue();
+            } catch (NumberFormatException e) {
+                throw new WrongValue(value.place(), "is " + value.described() + ", not a number");
+            }
+            boolean lowEnough = number < below && !Double.isInfinite(number);
+            if (lowEnough && (minOpen ? number > min : number >= min)) {
+                return number;
+            }
+            throw new WrongValue(value.place(), "is " + text);
+        }
+
+        @Override
+        public String allowed() {
+            String low = minOpen ? "above " + min : "of at least " + min;
+            return "a number " + low + (below == Double.POSITIVE_INFINITY ? "" : " and below " + below);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = typed("number").put(minOpen ? "exclusiveMinimum" : "minimum", min);
+            return below == Double.POSITIVE_INFINITY ? schema : schema.put("exclusiveMaximum", below);
+        }
+    }
+
+    /** {@code true} or {@code false}. */
+    record Switch() implements ValueType {
+        /** As YAML has them. */
+        private static final Set<String> SPELLINGS = Set.of("true", "True", "TRUE", "false", "False", "FALSE");
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            String text = scalar(value);
+            if (SPELLINGS.contains(text)) {
+                return Boolean.valueOf(text);
+            }
+            throw new WrongValue(value.place(), "is '" + text + "'");
+        }
+
+        @Override
+        public String allowed() {
+            return "true or false";
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return typed("boolean");
+        }
+    }
+
+    /** Any text, or null. */
+    record TextOrNull() implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            return value instanceof Scalar scalar && scalar.text() == null ? null : scalar(value);
+        }
+
+        @Override
+        public String allowed() {
+            return "a string or null";
+        }
+
+        @Override
+        public String write(Object value) {
+            return value == null ? "null" : quoted((String) value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return text(true);
+        }
+    }
+
+    /** Holders per bucket: {@code all} or a number. */
+    record Replicas() implements ValueType {
+        private static final Whole COUNT = new Whole(1, Integer.MAX_VALUE - 1);
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            return scalar(value).equals("all") ? (long) ClusterSpec.ALL : COUNT.read(value, folder);
+        }
+
+        @Override
+        public String allowed() {
+            return "all or a whole number of at least 1";
+        }
+
+        @Override
+        public String write(Object value) {
+            return (long) value == ClusterSpec.ALL ? "all" : String.valueOf(value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return anyOf(JSON.objectNode().put("const", "all"), COUNT.schema());
+        }
+    }
+}

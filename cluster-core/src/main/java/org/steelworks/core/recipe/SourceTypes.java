@@ -1,0 +1,189 @@
+package org.steelworks.core.recipe;
+
+import static org.steelworks.core.recipe.ValueType.anyOf;
+import static org.steelworks.core.recipe.ValueType.items;
+import static org.steelworks.core.recipe.ValueType.quoted;
+import static org.steelworks.core.recipe.ValueType.scalar;
+import static org.steelworks.core.recipe.ValueType.typed;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.steelworks.core.recipe.PathTypes.PathText;
+import org.steelworks.core.recipe.ScalarTypes.Choice;
+import org.steelworks.core.recipe.ScalarTypes.Decimal;
+import org.steelworks.core.recipe.ValueType.WrongValue;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec.Learn;
+import org.steelworks.core.spec.ExamplesSpec.Source;
+import org.steelworks.core.spec.Keyed;
+
+/** Types of keys that list training data with mixture weights. */
+final class SourceTypes {
+    private SourceTypes() {}
+
+    /** Folders of shards, none of them twice, with their share of the mixture. */
+    record Shards(boolean mayBeEmpty) implements ValueType {
+        private static final Decimal WEIGHT = new Decimal(0, true, Double.POSITIVE_INFINITY);
+        private static final double DEFAULT_WEIGHT = 1.0;
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            List<ShardSource> sources = new ArrayList<>();
+            Set<Path> named = new HashSet<>();
+            for (YamlValue element : items(value)) {
+                ShardSource source = source(element, folder);
+                if (!named.add(Path.of(source.path()).normalize())) {
+                    throw new WrongValue(element.place(), "names " + source.path() + " twice");
+                }
+                sources.add(source);
+            }
+            if (sources.isEmpty() && !mayBeEmpty) {
+                throw new WrongValue(value.place(), "is an empty list");
+            }
+            return sources;
+        }
+
+        private static ShardSource source(YamlValue element, Path folder) throws WrongValue {
+            Map<String, YamlValue.Field> fields = withPath(element);
+            for (var field : fields.entrySet()) {
+                if (!Set.of("path", "weight").contains(field.getKey())) {
+                    throw new WrongValue(
+                            field.getValue().keyPlace(),
+                            "has an element with the unknown key '" + field.getKey() + "'");
+                }
+            }
+            YamlValue path = fields.get("path").value();
+            YamlValue.Field weight = fields.get("weight");
+            return new ShardSource(
+                    PathText.resolve(scalar(path), path.place(), folder),
+                    weight == null ? DEFAULT_WEIGHT : (double) WEIGHT.read(weight.value(), folder));
+        }
+
+        @Override
+        public String allowed() {
+            return "a list of {path: FOLDER, weight: number above 0}, each folder once";
+        }
+
+        @Override
+        public String write(Object value) {
+            return ((List<?>) value)
+                    .stream()
+                            .map(ShardSource.class::cast)
+                            .map(source -> "{path: " + quoted(source.path()) + ", weight: " + source.weight() + "}")
+                            .collect(Collectors.joining(", ", "[", "]"));
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return (mayBeEmpty ? typed("array") : typed("array").put("minItems", 1)).set("items", weightedPath());
+        }
+    }
+
+    /** Files and folders of examples, none of them twice; for validation also a share of those for training. */
+    record Examples(boolean forValidation) implements ValueType {
+        private static final Decimal SHARE = new Decimal(0, true, 0.5);
+        private static final Choice LEARN = new Choice(Keyed.keys(Learn.class));
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            if (forValidation
+                    && value instanceof YamlValue.Fields fields
+                    && fields.fields().keySet().equals(Set.of("share"))) {
+                return SHARE.read(fields.fields().get("share").value(), folder);
+            }
+            List<Source> sources = new ArrayList<>();
+            Set<String> named = new HashSet<>();
+            for (YamlValue element : items(value)) {
+                Source source = source(element, folder);
+                if (!named.add(source.path())) {
+                    throw new WrongValue(element.place(), "names " + source.path() + " twice");
+                }
+                sources.add(source);
+            }
+            if (sources.isEmpty() && !forValidation) {
+                throw new WrongValue(value.place(), "is an empty list");
+            }
+            boolean concatenated = sources.size() > 1 && sources.stream().noneMatch(Source::hasWeight);
+            return concatenated ? sources : Source.weighted(sources);
+        }
+
+        private static Source source(YamlValue element, Path folder) throws WrongValue {
+            double weight = Source.NO_WEIGHT;
+            Learn learn = Learn.ANSWERS;
+            String path = "";
+            for (var field : withPath(element).entrySet()) {
+                YamlValue given = field.getValue().value();
+                switch (field.getKey()) {
+                    case "path" -> path = PathText.resolve(scalar(given), given.place(), folder);
+                    case "weight" -> weight = (double) Shards.WEIGHT.read(given, folder);
+                    case "learn" ->
+                        learn = Learn.valueOf(
+                                LEARN.read(given, folder).toString().toUpperCase(Locale.ROOT));
+                    default ->
+                        throw new WrongValue(
+                                field.getValue().keyPlace(),
+                                "has an element with the unknown key '" + field.getKey() + "'");
+                }
+            }
+            return new Source(path, weight, learn);
+        }
+
+        @Override
+        public String allowed() {
+            return "a list of {path: FILE, weight: number above 0, learn: answers, last_answer or all}, each file once"
+                    + (forValidation ? ", or {share: S}" : "");
+        }
+
+        @Override
+        public String write(Object value) {
+            if (value instanceof Double share) {
+                return "{share: " + share + "}";
+            }
+            return ((List<?>) value)
+                    .stream()
+                            .map(Source.class::cast)
+                            .map(source -> "{path: " + quoted(source.path())
+                                    + (source.hasWeight() ? ", weight: " + source.weight() : "") + ", learn: "
+                                    + source.learn().key() + "}")
+                            .collect(Collectors.joining(", ", "[", "]"));
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode entry = weightedPath();
+            entry.withObject("/properties/weight").remove("default");
+            entry.withObject("/properties").set("learn", LEARN.schema().put("default", Learn.ANSWERS.key()));
+            ObjectNode list = typed("array").set("items", entry);
+            if (!forValidation) {
+                return list.put("minItems", 1);
+            }
+            ObjectNode share = typed("object").put("additionalProperties", false);
+            share.putObject("properties").set("share", SHARE.schema());
+            return anyOf(list, share);
+        }
+    }
+
+    /** The fields of a list element that names a path. */
+    private static Map<String, YamlValue.Field> withPath(YamlValue element) throws WrongValue {
+        if (element instanceof YamlValue.Fields entry && entry.fields().containsKey("path")) {
+            return entry.fields();
+        }
+        throw new WrongValue(element.place(), "has the element " + element.described() + " without a path");
+    }
+
+    /** The schema of such an element, with its weight. */
+    private static ObjectNode weightedPath() {
+        ObjectNode entry = typed("object").put("additionalProperties", false);
+        entry.putArray("required").add("path");
+        ObjectNode properties = entry.putObject("properties").set("path", typed("string"));
+        properties.set("weight", Shards.WEIGHT.schema().put("default", Shards.DEFAULT_WEIGHT));
+        return entry;
+    }
+}

@@ -1,0 +1,277 @@
+package org.steelworks.core.recipe;
+
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.ledger.Mixture;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+
+/** Builds the specification of a training run from a recipe's values, and checks the values against each other. */
+final class TrainingSpecs {
+    /** Target of what is only read, where tokens are marked; no token has that id. */
+    private static final int NOT_LEARNT = -100;
+
+    static final String INIT = "model.init";
+
+    private final Function<Path, ModelSpec> modelConfigs;
+
+    TrainingSpecs(Function<Path, ModelSpec> modelConfigs) {
+        this.modelConfigs = modelConfigs;
+    }
+
+    RunSpec build(RunKind kind, RecipeValues values, ModelSpec before) {
+        long leaf = values.whole("train.micro_batch") * values.whole("train.accumulate");
+        long batch = values.whole("train.global_batch");
+        if (batch % leaf != 0) {
+            values.contradiction(
+                    "train.global_batch",
+                    "the value " + batch + " is not a multiple of train.micro_batch x train.accumulate = " + leaf,
+                    "Choose " + Math.max(leaf, batch / leaf * leaf) + " or " + (batch / leaf + 1) * leaf);
+            values.refuseIfWrong();
+        }
+        values.derive("train.schedule.micro_steps", batch / leaf * values.whole("train.accumulate"));
+        values.derive("train.schedule.decay_steps", values.whole("train.steps"));
+        if (TrainSpec.Device.CUDA.key().equals(values.text("train.device"))) {
+            values.replaceBuiltIn("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
+            values.replaceBuiltIn(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
+        }
+        if (kind.tunes()) {
+            TuningKeys.check(values);
+        }
+        checkHistory(values);
+        ClusterSpec cluster = JobSpecs.cluster(
+                values,
+                values.whole("cluster.replicas"),
+                values.choice("cluster.other_machines", ClusterSpec.OtherMachines.class));
+        if (cluster.minWorkers() > batch / leaf) {
+            values.contradiction(
+                    "cluster.workers.min",
+                    "the value " + cluster.minWorkers() + " is more than the " + batch / leaf
+                            + " leaves of a step (train.global_batch / (micro_batch x accumulate)), and each worker needs "
+                            + "at least one",
+                    "Lower cluster.workers.min, or train.micro_batch or train.accumulate");
+        }
+        if (kind.tunes()) {
+            ModelSource start = model(values, INIT, before);
+            values.refuseIfWrong();
+            TrainingLimits.check(kind, values, start.spec());
+            TuningKeys.checkModel(kind, values, start.spec());
+            values.refuseIfWrong();
+            return new RunSpec(
+                    kind,
+                    start,
+                    new DataSpec(List.of(), List.of(), TuningKeys.sequenceLength(kind, values), order(values)),
+                    train(values),
+                    TuningKeys.examples(values),
+                    TuningKeys.objective(kind, values),
+                    null,
+                    null,
+                    null,
+                    checkpoint(values),
+                    cluster,
+                    fork(values));
+        }
+        ModelSource model = model(values, "model.config", null);
+        checkMixture(values);
+        values.refuseIfWrong();
+        TrainingLimits.check(kind, values, model.spec());
+        return new RunSpec(
+                kind,
+                model,
+                data(values),
+                train(values),
+                null,
+                null,
+                null,
+                null,
+                null,
+                checkpoint(values),
+                cluster,
+                fork(values));
+    }
+
+    private static void checkHistory(RecipeValues values) {
+        long keepEvery = values.whole("checkpoint.keep_every");
+        if (keepEvery % values.whole("checkpoint.every_steps") != 0) {
+            values.replaceBuiltIn("checkpoint.every_steps", keepEvery);
+        }
+        long every = values.whole("checkpoint.every_steps");
+        if (keepEvery % every != 0) {
+            values.contradiction(
+                    "checkpoint.keep_every",
+                    "the value " + keepEvery + " is not a multiple of checkpoint.every_steps " + every
+                            + ", so those steps are not saved",
+                    "Choose " + (keepEvery / every + 1) * every + ", or change checkpoint.every_steps");
+        }
+        boolean forks = values.whole("fork.step") > 0
+                || !values.list("fork.weights", Double.class).isEmpty();
+        if (forks && values.text("fork.run") == null) {
+            values.contradiction("fork.run", "the fork names no run", "Give the parent's folder, or use steel fork");
+        }
+    }
+
+    /**
+     * @param key that names the model's configuration, or a folder with it
+     * @param before the model that it begins with where the recipe leaves that open
+     */
+    private ModelSource model(RecipeValues values, String key, ModelSpec before) {
+        if (values.isOpen(key)) {
+            checkLength(values, before);
+            return new ModelSource(null, LoraKeys.apply(values, before, true), null, values.text("model.tokenizer"));
+        }
+        Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
+        ModelSpec spec = values.keptModel();
+        if (key.equals(INIT) ? !Files.exists(config) : spec == null && !Files.isRegularFile(config)) {
+            values.missing(
+                    key,
+                    "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
+                    "Paths are relative to the recipe's folder");
+        } else {
+            try {
+                // the weights of a hub model may not be there yet
+                boolean onHub = key.equals(INIT) && values.isOnHub(key);
+                spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
+                spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isOpen(INIT));
+                if (key.equals(INIT)) {
+                    checkLength(values, spec);
+                } else {
+                    checkAgainstModel(values, spec);
+                }
+            } catch (IllegalArgumentException | UncheckedIOException e) {
+                values.contradiction(
+                        key,
+                        config + ": " + e.getMessage(),
+                        values.isOnHub(key) ? "Name another model" : "Correct that file");
+            }
+        }
+        return new ModelSource(config.toString(), spec, values.text(INIT), values.text("model.tokenizer"));
+    }
+
+    /** Examples are as long as they are: a short model is no reason to refuse the recipe. */
+    private static void checkLength(RecipeValues values, ModelSpec spec) {
+        if (values.get("data.sequence_length") != null) {
+            long length = Math.min(values.whole("data.sequence_length"), spec.maxPositions());
+            values.replaceBuiltIn("data.sequence_length", length);
+        }
+        checkAgainstModel(values, spec);
+    }
+
+    private static void checkAgainstModel(RecipeValues values, ModelSpec spec) {
+        if (values.get("data.sequence_length") != null && values.whole("data.sequence_length") > spec.maxPositions()) {
+            values.contradiction(
+                    "data.sequence_length",
+                    "the value " + values.whole("data.sequence_length") + " is longer than the model's "
+                            + spec.maxPositionsKey() + " " + spec.maxPositions(),
+                    "Shorten the sequences or change the model");
+        }
+        if (values.whole("train.recompute_layers") > spec.layers()) {
+            values.contradiction(
+                    "train.recompute_layers",
+                    "the value " + values.whole("train.recompute_layers") + " is more than the model's " + spec.layers()
+                            + " layers",
+                    "Use at most " + spec.layers());
+        }
+    }
+
+    private static void checkMixture(RecipeValues values) {
+        try {
+            Mixture.wholeWeights(values.list("data.train", ShardSource.class).stream()
+                    .map(ShardSource::weight)
+                    .toList());
+        } catch (IllegalArgumentException e) {
+            values.contradiction("data.train", e.getMessage(), "Correct the weights");
+        }
+    }
+
+    private static DataSpec data(RecipeValues values) {
+        return new DataSpec(
+                values.list("data.train", ShardSource.class),
+                values.list("data.validation", ShardSource.class),
+                values.count("data.sequence_length"),
+                order(values));
+    }
+
+    private static DataSpec.Order order(RecipeValues values) {
+        return values.choice("data.order", DataSpec.Order.class);
+    }
+
+    private static TrainSpec train(RecipeValues values) {
+        return new TrainSpec(
+                values.whole("train.steps"),
+                values.count("train.global_batch"),
+                values.count("train.micro_batch"),
+                values.count("train.accumulate"),
+                optimizer(values),
+                schedule(values),
+                values.choice("train.precision", TrainSpec.Precision.class),
+                values.whole("train.seed"),
+                values.get("train.ignore_index") == null ? NOT_LEARNT : values.count("train.ignore_index"),
+                loss(values),
+                values.choice("train.non_finite", TrainSpec.NonFinite.class),
+                values.whole("train.validate_every"),
+                values.count("train.validate_batches"),
+                values.count("train.recompute_layers"),
+                values.choice("train.device", TrainSpec.Device.class),
+                values.list("train.skip_samples", Long.class));
+    }
+
+    private static TrainSpec.Optimizer optimizer(RecipeValues values) {
+        List<?> betas = (List<?>) values.get("train.optimizer.betas");
+        return new TrainSpec.Optimizer(
+                values.decimal("train.optimizer.lr"),
+                (double) betas.get(0),
+                (double) betas.get(1),
+                values.decimal("train.optimizer.eps"),
+                values.decimal("train.optimizer.weight_decay"),
+                values.list("train.optimizer.no_decay", String.class),
+                values.decimal("train.optimizer.grad_clip"));
+    }
+
+    private static TrainSpec.Schedule schedule(RecipeValues values) {
+        return new TrainSpec.Schedule(
+                values.choice("train.schedule.name", TrainSpec.Schedule.Shape.class),
+                values.whole("train.schedule.warmup_steps"),
+                values.decimal("train.schedule.min_lr"),
+                values.count("train.schedule.micro_steps"),
+                values.whole("train.schedule.decay_steps"));
+    }
+
+    private static TrainSpec.Loss loss(RecipeValues values) {
+        if (values.get("train.loss.normalize") == null) {
+            return new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
+        }
+        return new TrainSpec.Loss(
+                values.choice("train.loss.normalize", TrainSpec.Loss.Normalize.class),
+                values.decimal("train.loss.z_loss"),
+                values.decimal("train.loss.label_smoothing"),
+                values.decimal("train.loss.logit_scale"));
+    }
+
+    private static CheckpointSpec checkpoint(RecipeValues values) {
+        return new CheckpointSpec(
+                values.text("checkpoint.dir"),
+                values.whole("checkpoint.every_steps"),
+                values.decimal("checkpoint.every_minutes"),
+                values.count("checkpoint.keep"),
+                values.whole("checkpoint.keep_every"));
+    }
+
+    static ForkSpec fork(RecipeValues values) {
+        String run = values.text("fork.run");
+        return run == null
+                ? null
+                : new ForkSpec(run, values.whole("fork.step"), values.list("fork.weights", Double.class));
+    }
+}
