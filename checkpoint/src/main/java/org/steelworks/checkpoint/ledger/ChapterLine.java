@@ -81,15 +81,20 @@ final class ChapterLine {
         return line.has(CHAPTER);
     }
 
-    /** The last one in a ledger, or null. Only looks for such lines, so that it is quick. */
-    static Chapter last(Store.Input ledger, String name) throws IOException {
+    /**
+     * The last one in a ledger, or null. Only looks for such lines, so that it is quick.
+     *
+     * @param known of the ledger's beginning, or null
+     */
+    static Chapter last(Store.Input ledger, String name, RecordPlaces.State known) throws IOException {
         byte[] beginning = ("{\"" + CHAPTER + "\":").getBytes(StandardCharsets.UTF_8);
         ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        Chapter last = null;
-        long number = 1;
+        Chapter last =
+                known == null ? null : known.chapters().get(known.chapters().size() - 1);
+        long number = known == null ? 1 : known.scan().lines() + 1;
         int matched = 0;
-        for (long at = 0; at < ledger.size(); at += piece.limit()) {
+        for (long at = known == null ? 0 : known.scan().bytes(); at < ledger.size(); at += piece.limit()) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, ledger.size() - at));
             ledger.read(at, piece);
             piece.flip();

@@ -29,28 +29,26 @@ public final class JsonLinesFile implements Closeable {
     private final Store store;
     private final String path;
     private final String name;
-    private final String cut;
+    private final LineScan scan;
+    private final Runnable synced;
     private Store.Output out;
-    private long wholeBytes;
-    private long lines;
     private long lastStep;
     private long chapter;
     private boolean syncFailed;
     private volatile long durableLines;
 
-    private JsonLinesFile(Store store, String path, Store.Output out, LineScan scan) {
+    private JsonLinesFile(Store store, String path, Store.Output out, LineScan scan, Runnable synced) {
         this.store = store;
         this.path = path;
         this.name = store.describe(path);
         this.out = out;
-        this.cut = scan.cut();
-        this.wholeBytes = scan.wholeBytes();
-        this.lines = scan.lines();
+        this.scan = scan;
+        this.synced = synced;
         this.lastStep = scan.lastStep();
         this.chapter = scan.chapter();
     }
 
-    /** What is told of each whole line while a file is opened. */
+    /** What is told of each whole line that is read or appended. */
     interface LineVisitor {
         void line(long number, long offset, ObjectNode line);
     }
@@ -61,13 +59,26 @@ public final class JsonLinesFile implements Closeable {
      * @param folder folder in the store, created where missing
      */
     public static JsonLinesFile open(Store store, String folder, String file) throws IOException {
-        return open(store, folder, file, (number, offset, line) -> {});
+        return open(store, folder, file, plainScan(store, folder, file), () -> {});
     }
 
-    static JsonLinesFile open(Store store, String folder, String file, LineVisitor visitor) throws IOException {
+    /** The same for a file that gets long. It keeps a {@link Bookmark}, and checks only the lines after it. */
+    public static JsonLinesFile openAtBookmark(Store store, String folder, String file) throws IOException {
+        LineScan scan = plainScan(store, folder, file);
+        Bookmark mark = new Bookmark(store, folder, file, file);
+        mark.read(LineScan.State.class).ifPresent(scan::skipTo);
+        return open(store, folder, file, scan, () -> mark.moveTo(scan.wholeBytes(), scan::state));
+    }
+
+    private static LineScan plainScan(Store store, String folder, String file) {
+        return new LineScan(store.describe(AtomicPublish.join(folder, file)), (number, offset, line) -> {});
+    }
+
+    /** @param synced called whenever all lines of the scan are on the disk */
+    static JsonLinesFile open(Store store, String folder, String file, LineScan scan, Runnable synced)
+            throws IOException {
         String path = AtomicPublish.join(folder, file);
         store.makeFolder(folder);
-        LineScan scan = new LineScan(store.describe(path), visitor);
         if (store.exists(path)) {
             try (Store.Input in = store.open(path)) {
                 scan.read(in);
@@ -75,7 +86,7 @@ public final class JsonLinesFile implements Closeable {
         }
         Store.Output out = store.append(path, scan.wholeBytes());
         try {
-            JsonLinesFile lines = new JsonLinesFile(store, path, out, scan);
+            JsonLinesFile lines = new JsonLinesFile(store, path, out, scan, synced);
             lines.sync();
             store.syncFolder(folder);
             return lines;
@@ -102,12 +113,11 @@ public final class JsonLinesFile implements Closeable {
             throw new FormatException(
                     name + ": a line of " + text.length + " bytes exceeds the limit of " + MAX_LINE_BYTES);
         }
-        if (out.size() != wholeBytes) {
+        if (out.size() != scan.wholeBytes()) {
             cutBrokenLine();
         }
         out.write(ByteBuffer.wrap(text));
-        wholeBytes += text.length;
-        lines++;
+        scan.add(line, scan.wholeBytes() + text.length);
         if (line.path(STEP).isIntegralNumber()) {
             lastStep = Math.max(lastStep, line.path(STEP).longValue());
         }
@@ -116,7 +126,7 @@ public final class JsonLinesFile implements Closeable {
     /** A write that failed half-way left the start of a line. */
     private void cutBrokenLine() throws IOException {
         out.close();
-        out = store.append(path, wholeBytes);
+        out = store.append(path, scan.wholeBytes());
     }
 
     /** Adds a line with a key {@code step} unless that step, or a later one, is there already; says whether it did. */
@@ -157,16 +167,17 @@ public final class JsonLinesFile implements Closeable {
         if (syncFailed) {
             throw new IOException(name + ": an earlier sync to disk failed: open the file again");
         }
-        long written = lines;
+        long written = scan.lines();
         syncFailed = true;
         out.sync();
         syncFailed = false;
         durableLines = written;
+        synced.run();
     }
 
     /** Lines in the file. */
     public long lines() {
-        return lines;
+        return scan.lines();
     }
 
     /** Lines that survive a power cut. */
@@ -181,12 +192,7 @@ public final class JsonLinesFile implements Closeable {
 
     /** What was cut off when the file was opened, or null. */
     public String cut() {
-        return cut;
-    }
-
-    /** Bytes of the whole lines. */
-    long size() {
-        return wholeBytes;
+        return scan.cut();
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.store.Store;
 
-/** Reads a file of JSON lines from start to end and finds where its whole lines stop. */
+/** Reads a file of JSON lines and finds where its whole lines stop. */
 final class LineScan {
     private static final int PIECE_BYTES = 1 << 16;
 
@@ -26,9 +26,24 @@ final class LineScan {
         this.visitor = visitor;
     }
 
+    /** What is known of the first {@code bytes} of a file. */
+    record State(long bytes, long lines, long lastStep, long chapter) {}
+
+    State state() {
+        return new State(wholeBytes, lines, lastStep, chapter);
+    }
+
+    /** The visitor does not see the skipped lines. */
+    void skipTo(State state) {
+        wholeBytes = state.bytes();
+        lines = state.lines();
+        lastStep = state.lastStep();
+        chapter = state.chapter();
+    }
+
     void read(Store.Input in) throws IOException {
         ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
-        for (long at = 0; at < in.size(); at += piece.limit()) {
+        for (long at = wholeBytes; at < in.size(); at += piece.limit()) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, in.size() - at));
             in.read(at, piece);
             take(piece.array(), piece.limit(), at, in.size());
@@ -68,6 +83,11 @@ final class LineScan {
             return;
         }
         line.reset();
+        add(object, nextLine);
+    }
+
+    /** Takes the next whole line, which ends at {@code nextLine}. */
+    void add(ObjectNode object, long nextLine) {
         lines++;
         long of = object.path(JsonLinesFile.CHAPTER).asLong(chapter);
         lastStep = Math.max(of > chapter ? 0 : lastStep, object.path("step").asLong(0));

@@ -22,11 +22,20 @@ final class RecordPlaces implements Closeable {
     private static final int INDEX_EVERY = 1024;
 
     /** Steps whose lines follow one another, up to the next part or the newest step. */
-    private record Part(long firstStep, long firstLine, List<Long> index) {
+    record Part(long firstStep, long firstLine, List<Long> index) {
         long line(long step) {
             return firstLine + step - firstStep;
         }
     }
+
+    /** What the ledger's {@link Bookmark} holds. */
+    record State(
+            LineScan.State scan,
+            List<Chapter> chapters,
+            Map<Long, Fork> forks,
+            List<Part> parts,
+            long lastStep,
+            boolean partEnded) {}
 
     private final Store store;
     private final String path;
@@ -47,6 +56,20 @@ final class RecordPlaces implements Closeable {
         this.store = store;
         this.path = path;
         this.name = store.describe(path);
+    }
+
+    State state(LineScan scan) {
+        return new State(scan.state(), chapters, forks, parts, lastStep, partEnded);
+    }
+
+    /** Before the first line: takes over what is known of the ledger's beginning. */
+    void restore(State state) {
+        chapters.clear();
+        chapters.addAll(state.chapters());
+        forks.putAll(state.forks());
+        parts.addAll(state.parts());
+        lastStep = state.lastStep();
+        partEnded = state.partEnded();
     }
 
     /** A line that is there. */
@@ -71,11 +94,7 @@ final class RecordPlaces implements Closeable {
                     + chapter().number() + " is at step " + lastStep
                     + ": the ledger is damaged");
         }
-        begun(chapter);
-    }
-
-    /** Steps beyond the chapter's beginning count no more. */
-    void begun(Chapter chapter) {
+        // steps beyond the chapter's beginning count no more
         chapters.removeIf(older -> older.number() > 1 && older.step() >= chapter.step());
         chapters.add(chapter);
         forks.values().removeIf(fork -> fork.step() > chapter.step());
@@ -85,7 +104,7 @@ final class RecordPlaces implements Closeable {
     }
 
     /** The line {@code number} of {@code step}, the newest one, begins at {@code offset}. */
-    void remember(long step, long number, long offset) {
+    private void remember(long step, long number, long offset) {
         if (partEnded) {
             parts.add(new Part(step, number, new ArrayList<>()));
             partEnded = false;

@@ -46,7 +46,7 @@ public final class StepLedgerFile implements Closeable {
     }
 
     /**
-     * Opens or creates the ledger of a run, cutting a torn last line.
+     * Opens or creates the ledger of a run, cutting a torn last line. Reads only the lines after its {@link Bookmark}.
      *
      * @param folder the run's folder in the store
      * @throws org.steelworks.checkpoint.format.FormatException where a line before the last is damaged or a step is missing
@@ -54,8 +54,19 @@ public final class StepLedgerFile implements Closeable {
     public static StepLedgerFile open(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, FILE);
         RecordPlaces places = new RecordPlaces(store, path);
-        JsonLinesFile lines = JsonLinesFile.open(store, folder, FILE, places::scanned);
+        LineScan scan = new LineScan(store.describe(path), places::scanned);
+        Bookmark mark = bookmark(store, folder);
+        mark.read(RecordPlaces.State.class).ifPresent(state -> {
+            places.restore(state);
+            scan.skipTo(state.scan());
+        });
+        JsonLinesFile lines = JsonLinesFile.open(
+                store, folder, FILE, scan, () -> mark.moveTo(scan.wholeBytes(), () -> places.state(scan)));
         return new StepLedgerFile(store.describe(path), places, lines);
+    }
+
+    static Bookmark bookmark(Store store, String folder) {
+        return new Bookmark(store, folder, FILE, FILE);
     }
 
     /**
@@ -74,9 +85,7 @@ public final class StepLedgerFile implements Closeable {
                     ? new Differs(decision.reason())
                     : new Repeated(decision.reason());
         }
-        long offset = lines.size();
         lines.append(RecordLine.write(record));
-        places.remember(record.step(), lines.lines(), offset);
         return new Appended(record.step());
     }
 
@@ -91,7 +100,6 @@ public final class StepLedgerFile implements Closeable {
                     + chapter.step() + ": the ledger is in chapter " + chapter().number() + " at step " + lastStep());
         }
         lines.append(ChapterLine.write(chapter, lastStep()));
-        places.begun(chapter);
         sync();
     }
 
@@ -107,7 +115,6 @@ public final class StepLedgerFile implements Closeable {
         }
         Chapter chapter = new Chapter(chapter().number() + 1, fork.step(), fingerprint, fork.sentence());
         lines.append(ChapterLine.write(chapter, fork));
-        places.begun(chapter);
         sync();
     }
 

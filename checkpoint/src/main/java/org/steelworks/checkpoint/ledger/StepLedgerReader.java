@@ -48,7 +48,7 @@ public final class StepLedgerReader implements Closeable {
     }
 
     /**
-     * Newest step of a run's ledger, 0 where there is none. Reads the end of the file alone, unless that is torn.
+     * Newest step of a run's ledger, 0 where there is none. Reads the end of the file alone, unless that is damaged.
      *
      * @param folder the run's folder in the store
      */
@@ -62,6 +62,8 @@ public final class StepLedgerReader implements Closeable {
             ByteBuffer end = ByteBuffer.allocate((int) (in.size() - start));
             in.read(start, end);
             String text = new String(end.array(), StandardCharsets.UTF_8);
+            // a line without its end was torn by a crash
+            text = text.substring(0, text.lastIndexOf('\n') + 1);
             int before = text.lastIndexOf('\n', text.length() - 2);
             if (text.endsWith("\n") && (before >= 0 || start == 0)) {
                 ObjectNode last = JsonLinesFile.parse(text.substring(before + 1), path, 0);
@@ -83,8 +85,11 @@ public final class StepLedgerReader implements Closeable {
     public static Chapter chapter(Store store, String folder) throws IOException {
         String path = AtomicPublish.join(folder, StepLedgerFile.FILE);
         if (store.exists(path)) {
+            RecordPlaces.State known = StepLedgerFile.bookmark(store, folder)
+                    .read(RecordPlaces.State.class)
+                    .orElse(null);
             try (Store.Input in = store.open(path)) {
-                Chapter last = ChapterLine.last(in, store.describe(path));
+                Chapter last = ChapterLine.last(in, store.describe(path), known);
                 if (last != null) {
                     return last;
                 }

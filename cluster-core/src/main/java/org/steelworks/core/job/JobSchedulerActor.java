@@ -151,7 +151,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(Look.class, this::onLook)
                 .onMessage(Watchers.class, this::onWatchers)
                 .onMessage(Publish.class, publish -> {
-                    watch.publish(id -> table.find(id) == null ? null : requests.view(id));
+                    watch.publish(this::viewIfKnown);
                     return this;
                 })
                 .onSignal(Terminated.class, this::onTerminated)
@@ -195,7 +195,6 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                             listing -> new Watchers(listing.getServiceInstances(JobScheduler.WATCHERS)));
             getContext().getSystem().receptionist().tell(Receptionist.subscribe(JobScheduler.WATCHERS, listings));
             timers.startTimerWithFixedDelay(new Publish(), PUBLISH_EVERY);
-            table.all().forEach(job -> watch.changed(job.id()));
         }
         queueChanged = true;
         if (doubt != null && opened.doubtKept()) {
@@ -540,9 +539,11 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     // ---- watchers
 
     private Behavior<Command> onWatchers(Watchers next) {
-        watch.watchers(
-                next.actors(),
-                table.all().stream().map(job -> requests.view(job.id())).toList());
+        watch.watchers(next.actors(), table.all().stream().map(Job::id).toList(), this::viewIfKnown);
         return this;
+    }
+
+    private JobView viewIfKnown(JobId id) {
+        return table.find(id) == null ? null : requests.view(id);
     }
 }

@@ -13,18 +13,23 @@ import org.steelworks.core.reason.ReasonCode;
 
 /** Shows jobs to others: keeps why they wait, and tells watchers what changed since the last round. */
 final class JobWatch {
+    /** Jobs of each kind that a watcher is sent in one round. The queue to another node drops messages when it is full. */
+    static final int PAGE = 200;
+
+    /** What a watcher has yet to be sent: the jobs from before it came, and changes, which do not wait for those. */
+    private record Unsent(Set<JobId> earlier, Set<JobId> changed) {}
+
     private final Map<JobId, Reason> waitReasons = new HashMap<>();
-    private final Set<JobId> changed = new LinkedHashSet<>();
-    private Set<ActorRef<JobView>> watchers = Set.of();
+    private final Map<ActorRef<JobView>, Unsent> watchers = new HashMap<>();
 
     void changed(JobId job) {
-        changed.add(job);
+        watchers.values().forEach(unsent -> unsent.changed().add(job));
     }
 
     void waitReasons(Map<JobId, Reason> reasons) {
         reasons.forEach((job, reason) -> {
             if (!reason.equals(waitReasons.get(job))) {
-                changed.add(job);
+                changed(job);
             }
         });
         waitReasons.clear();
@@ -57,29 +62,41 @@ final class JobWatch {
 
     /** Watchers hear of a job for the last time. */
     void forget(JobView last) {
-        changed.remove(last.id());
-        watchers.forEach(watcher -> watcher.tell(last));
+        watchers.keySet().forEach(watcher -> watcher.tell(last));
     }
 
-    /** New watchers hear of all jobs at once. */
-    void watchers(Set<ActorRef<JobView>> next, List<JobView> all) {
+    /**
+     * New watchers get the first page of all jobs now, and one more in each round.
+     *
+     * @param views null for a job that is forgotten
+     */
+    void watchers(Set<ActorRef<JobView>> next, List<JobId> all, Function<JobId, JobView> views) {
+        watchers.keySet().retainAll(next);
         for (ActorRef<JobView> watcher : next) {
-            if (!watchers.contains(watcher)) {
-                all.forEach(watcher::tell);
+            if (!watchers.containsKey(watcher)) {
+                Unsent unsent = new Unsent(new LinkedHashSet<>(all), new LinkedHashSet<>());
+                watchers.put(watcher, unsent);
+                sendPage(watcher, unsent.earlier(), views);
             }
         }
-        watchers = next;
     }
 
     /** @param views null for a job that is forgotten */
     void publish(Function<JobId, JobView> views) {
-        for (JobId job : changed) {
+        watchers.forEach((watcher, unsent) -> {
+            sendPage(watcher, unsent.earlier(), views);
+            sendPage(watcher, unsent.changed(), views);
+        });
+    }
+
+    private static void sendPage(ActorRef<JobView> watcher, Set<JobId> jobs, Function<JobId, JobView> views) {
+        for (JobId job : jobs.stream().limit(PAGE).toList()) {
+            jobs.remove(job);
             JobView view = views.apply(job);
             if (view != null) {
-                watchers.forEach(watcher -> watcher.tell(view));
+                watcher.tell(view);
             }
         }
-        changed.clear();
     }
 
     /**

@@ -7,9 +7,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.steelworks.checkpoint.ledger.Bookmark;
+import org.steelworks.checkpoint.store.DirectoryStore;
 
 /** The curves of a run in bounded memory, from {@code metrics.jsonl}. Thread-safe. */
 public final class MetricsHistory {
+    private record State(long position, long unreadable, ThinnedSteps.State steps, ThinnedSteps.State validated) {}
+
+    private final Bookmark mark;
     private final MetricsTail tail;
     private final ThinnedSteps steps = new ThinnedSteps();
     private final ThinnedSteps validated = new ThinnedSteps();
@@ -20,6 +25,11 @@ public final class MetricsHistory {
 
     public MetricsHistory(Path path) {
         this.tail = new MetricsTail(path);
+        this.mark = new Bookmark(
+                new DirectoryStore(path.toAbsolutePath().getParent()),
+                "",
+                path.getFileName().toString(),
+                "curves");
     }
 
     /**
@@ -28,6 +38,9 @@ public final class MetricsHistory {
      * @throws IOException when it cannot be read
      */
     public synchronized void refresh() throws IOException {
+        if (tail.position() == 0) {
+            mark.read(State.class).ifPresent(this::restore);
+        }
         passed = null;
         tail.readLines(
                 () -> {
@@ -42,6 +55,18 @@ public final class MetricsHistory {
                 passedUnreadable++;
             }
         }
+    }
+
+    private void restore(State state) {
+        tail.skipTo(state.position());
+        passedUnreadable = state.unreadable();
+        steps.restore(state.steps());
+        validated.restore(state.validated());
+    }
+
+    /** Spares later readers what was read so far. Only for the node that coordinates the run. */
+    synchronized void saveBookmark() {
+        mark.moveTo(tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
     }
 
     /** Parses what is shown alone: most lines of a long run are not. */

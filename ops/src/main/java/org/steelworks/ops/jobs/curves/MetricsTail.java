@@ -3,14 +3,20 @@ package org.steelworks.ops.jobs.curves;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.io.Disk;
 
 /** Reads {@code metrics.jsonl} as it grows: whole lines only, each once. One thread at a time. */
 public final class MetricsTail {
     private static final int READ_BYTES = 256 << 10;
+    private static final int PROBE_BYTES = 4 << 10;
+    private static final Pattern LINE_START = Pattern.compile("\n\\{\"step\": ?(\\d{1,18}),");
 
     /** Takes a line without its end; the bytes are only its own during the call. */
     @FunctionalInterface
@@ -77,6 +83,34 @@ public final class MetricsTail {
             lines.take(bytes, from, length);
         } catch (IOException e) {
             unreadable++;
+        }
+    }
+
+    /** The offset of the next line. */
+    long position() {
+        return position;
+    }
+
+    void skipTo(long offset) {
+        position = offset;
+    }
+
+    /** Skips most lines up to a step. Searches from the end, so the cost depends only on the lines after that step. */
+    void skipTowards(long step) throws IOException {
+        if (!Files.isRegularFile(path)) {
+            return;
+        }
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            long size = channel.size();
+            for (long back = PROBE_BYTES; back < size; back *= 2) {
+                ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
+                Disk.read(channel, probe, size - back);
+                Matcher line = LINE_START.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
+                if (line.find() && Long.parseLong(line.group(1)) <= step) {
+                    position = size - back + line.start() + 1;
+                    return;
+                }
+            }
         }
     }
 

@@ -93,11 +93,13 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
         try {
             if (lastStep < 0) {
                 lastStep = TensorBoardSteps.last(dir.resolve("tensorboard"));
+                tail.skipTowards(lastStep);
             }
             tail.read(() -> {}, this::take);
             long now = clock.millis();
             if (lastStep > plottedStep && (plotNow || Math.abs(now - plottedMs) >= PLOT_EVERY_MS)) {
                 history.refresh();
+                history.saveBookmark();
                 RunPlots.write(dir.resolve("plots"), history.points());
                 plottedStep = lastStep;
                 plottedMs = now;

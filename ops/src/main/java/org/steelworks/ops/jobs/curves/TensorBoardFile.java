@@ -95,15 +95,15 @@ public final class TensorBoardFile implements AutoCloseable {
     private void record(byte[] data) throws IOException {
         ByteBuffer record = ByteBuffer.allocate(data.length + 16).order(ByteOrder.LITTLE_ENDIAN);
         record.putLong(data.length);
-        record.putInt(maskedCrc(record.array(), 8));
+        record.putInt(maskedCrc(record.array(), 0, 8));
         record.put(data);
-        record.putInt(maskedCrc(data, data.length));
+        record.putInt(maskedCrc(data, 0, data.length));
         Disk.write(channel, record.flip());
     }
 
-    private static int maskedCrc(byte[] bytes, int length) {
+    static int maskedCrc(byte[] bytes, int from, int length) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
+        crc.update(bytes, from, length);
         int value = (int) crc.getValue();
         return ((value >>> 15) | (value << 17)) + MASK_DELTA;
     }

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.curves;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.steelworks.core.io.Disk;
@@ -10,6 +11,10 @@ import org.steelworks.core.io.Disk;
 /** Looks up how far the event files of a folder go, so that a resumed run does not write a step twice. */
 final class TensorBoardSteps {
     private static final int STEP_FIELD = 2;
+    /** A record's length and the checksum of that. */
+    private static final int HEADER_BYTES = 12;
+    /** Room for several records. */
+    private static final int WINDOW_BYTES = 8 << 10;
 
     private TensorBoardSteps() {}
 
@@ -20,24 +25,42 @@ final class TensorBoardSteps {
         }
         long last = 0;
         for (Path file : Disk.list(folder, one -> one.getFileName().toString().startsWith("events.out.tfevents."))) {
-            last = Math.max(
-                    last, lastOf(ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN)));
+            last = Math.max(last, lastOf(file));
         }
         return last;
     }
 
-    private static long lastOf(ByteBuffer records) {
-        long last = 0;
-        while (records.remaining() >= 12) {
-            long length = records.getLong();
-            records.getInt();
-            if (length < 0 || length + 4 > records.remaining()) {
-                return last;
+    /** Steps rise within a file, so it is read from its end, in windows that overlap by more than a record. */
+    private static long lastOf(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            long last = 0;
+            for (long end = channel.size(); end > 0 && last == 0; end -= WINDOW_BYTES / 2) {
+                ByteBuffer window = ByteBuffer.allocate((int) Math.min(WINDOW_BYTES, end));
+                Disk.read(channel, window, end - window.capacity());
+                last = lastOf(window.clear().order(ByteOrder.LITTLE_ENDIAN));
             }
-            last = Math.max(last, step(records.slice(records.position(), (int) length)));
-            records.position(records.position() + (int) length + 4);
+            return last;
+        }
+    }
+
+    /** Records are recognized by their two checksums. */
+    private static long lastOf(ByteBuffer window) {
+        long last = 0;
+        for (int at = 0; at + HEADER_BYTES < window.limit(); at++) {
+            long length = window.getLong(at);
+            int data = at + HEADER_BYTES;
+            if (length > 0
+                    && length <= window.limit() - data - Integer.BYTES
+                    && isIntact(window, at, Long.BYTES)
+                    && isIntact(window, data, (int) length)) {
+                last = Math.max(last, step(window.slice(data, (int) length)));
+            }
         }
         return last;
+    }
+
+    private static boolean isIntact(ByteBuffer window, int from, int length) {
+        return window.getInt(from + length) == TensorBoardFile.maskedCrc(window.array(), from, length);
     }
 
     /** The step of an event: its fields before the summary are a fixed 64-bit time and the step. */

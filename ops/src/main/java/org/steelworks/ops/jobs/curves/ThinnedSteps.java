@@ -12,6 +12,19 @@ final class ThinnedSteps {
     private long seen;
     private StepMetrics last;
 
+    record State(List<StepMetrics> kept, long stride, long seen, StepMetrics last) {}
+
+    State state() {
+        return new State(kept, stride, seen, last);
+    }
+
+    void restore(State state) {
+        kept = new ArrayList<>(state.kept());
+        stride = state.stride();
+        seen = state.seen();
+        last = state.last();
+    }
+
     void clear() {
         kept.clear();
         stride = 1;

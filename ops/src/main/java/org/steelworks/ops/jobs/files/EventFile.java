@@ -37,6 +37,11 @@ final class EventFile implements Closeable {
         return new EventFile(JsonLinesFile.open(new DirectoryStore(dir), "", FILE));
     }
 
+    /** As {@link JsonLinesFile#openAtBookmark}. */
+    static EventFile openAtBookmark(Path dir) throws IOException {
+        return new EventFile(JsonLinesFile.openAtBookmark(new DirectoryStore(dir), "", FILE));
+    }
+
     /**
      * A line with the keys that every event has.
      *

@@ -87,8 +87,8 @@ final class RecordFiles implements Closeable {
     static RecordFiles open(RunFolder folder, FolderLock lock, Clock clock, LongSupplier nanoTime) throws IOException {
         DirectoryStore store = new DirectoryStore(folder.dir());
         StepLedgerFile ledger = StepLedgerFile.open(store, "");
-        JsonLinesFile metrics = JsonLinesFile.open(store, "", METRICS);
-        EventFile events = EventFile.open(folder.dir());
+        JsonLinesFile metrics = JsonLinesFile.openAtBookmark(store, "", METRICS);
+        EventFile events = EventFile.openAtBookmark(folder.dir());
         RecordFiles files = new RecordFiles(folder, lock, clock, nanoTime, ledger, metrics, events);
         files.followChapter();
         files.stepBackTo(files.recorded());

@@ -9,6 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,10 @@ record FolderCopy(Path dir, Source source) {
 
     private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
     private static final Pattern DOUBTED = Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
+    /** Files that grow with a run, and change only at their end. */
+    private static final Pattern LOGS = Pattern.compile("(ledger|metrics|events)\\.jsonl|tensorboard/.*");
+
+    private static final int REPAIRED_BYTES = JobsFolder.PIECE / 2;
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
     /** The files that lie in the run's folder: ledger, metrics, events, recipe, record of the data. */
@@ -157,16 +162,42 @@ record FolderCopy(Path dir, Source source) {
         if (same) {
             return;
         }
-        if (has == 0 || has >= file.bytes() || !add(run + "/" + file.name(), to, file.bytes())) {
+        String name = run + "/" + file.name();
+        boolean complete = has > 0 && has < file.bytes() && add(name, to, file.bytes());
+        if (!complete && LOGS.matcher(file.name()).matches() && has > REPAIRED_BYTES) {
+            complete = repairEnd(name, to) && add(name, to, file.bytes());
+        }
+        if (!complete) {
             Files.createDirectories(to.getParent());
             Path aside = to.resolveSibling(to.getFileName() + UNFINISHED);
             Files.deleteIfExists(aside);
-            if (!add(run + "/" + file.name(), aside, file.bytes())) {
-                throw new IOException(run + "/" + file.name() + " was rewritten while it was copied");
+            if (!add(name, aside, file.bytes())) {
+                throw new IOException(name + " was rewritten while it was copied");
             }
             Files.move(aside, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         }
         Files.setLastModifiedTime(to, FileTime.fromMillis(file.modifiedMs()));
+    }
+
+    /**
+     * Gives a log the source's end. After a failover, the last lines may be those of the earlier coordinator. Only bytes from the first
+     * difference on are cut. Returns false if the files differ further up.
+     */
+    private boolean repairEnd(String name, Path to) throws IOException {
+        try (FileChannel channel = FileChannel.open(to, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            long from = channel.size() - REPAIRED_BYTES;
+            Piece piece = source.read(name, from, JobsFolder.before(channel, from));
+            ByteBuffer own = ByteBuffer.allocate(REPAIRED_BYTES);
+            if (piece.other() || !Disk.read(channel, own, from)) {
+                return false;
+            }
+            int first = Arrays.mismatch(own.array(), piece.bytes());
+            if (first >= 0) {
+                channel.truncate(from + first).position(from + first);
+                Disk.write(channel, ByteBuffer.wrap(piece.bytes()).position(first));
+            }
+            return true;
+        }
     }
 
     /** Adds what the file lacks of so many bytes; false where it has others than the source. */

@@ -19,11 +19,14 @@ import org.steelworks.core.job.JobView;
 /** Follows a job of a local node to its end: its steps and events as they come into its files, and its state. */
 public final class JobFollower {
     private static final long POLL_MS = 100;
+    /** About 2,000 steps. */
+    private static final int EARLIER_BYTES = 512 << 10;
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** What is told, on the caller's thread. */
     public interface Listener {
-        /** A line of {@code metrics.jsonl} that was there before; these come first. Old events are not told. */
+        /** One of the last lines that {@code metrics.jsonl} had before; these come first. Old events are not told. */
         void earlier(JsonNode metrics);
 
         /** A line of {@code metrics.jsonl}. */
@@ -85,6 +88,7 @@ public final class JobFollower {
         private final Path file;
         private final long lengthBefore;
         private long offset;
+        private boolean withinLine;
 
         Tail(Path file) {
             this.file = file;
@@ -95,13 +99,11 @@ public final class JobFollower {
             }
         }
 
-        /** The lines that ended in the file when this tail was made. */
+        /** The last lines that ended in the file when this tail was made. */
         void earlier(Consumer<JsonNode> use) {
-            long before = -1;
-            while (before < offset) {
-                before = offset;
-                lines(use, lengthBefore);
-            }
+            offset = Math.max(0, lengthBefore - EARLIER_BYTES);
+            withinLine = offset > 0;
+            lines(use, lengthBefore);
         }
 
         void lines(Consumer<JsonNode> use) {
@@ -131,7 +133,10 @@ public final class JobFollower {
                 int start = 0;
                 for (int i = 0; i < bytes.length; i++) {
                     if (bytes[i] == '\n') {
-                        lines.add(new String(bytes, start, i - start, StandardCharsets.UTF_8));
+                        if (!withinLine) {
+                            lines.add(new String(bytes, start, i - start, StandardCharsets.UTF_8));
+                        }
+                        withinLine = false;
                         start = i + 1;
                     }
                 }

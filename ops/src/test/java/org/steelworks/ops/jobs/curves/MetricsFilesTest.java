@@ -10,6 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,7 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 
@@ -38,6 +41,50 @@ class MetricsFilesTest {
     private void append(long step) throws IOException {
         Files.writeString(
                 file, StepMetricsJson.object(step(step)) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    @Test
+    void shouldContinueCurvesFromTheirBookmark() throws IOException {
+        for (int i = 1; i <= 4000; i++) {
+            append(i);
+        }
+        MetricsHistory whole = new MetricsHistory(file);
+        whole.refresh();
+        whole.saveBookmark();
+        Files.writeString(file, "?", StandardOpenOption.WRITE);
+        for (int i = 4001; i <= 4200; i++) {
+            append(i);
+        }
+        MetricsHistory resumed = new MetricsHistory(file);
+        resumed.refresh();
+        whole.refresh();
+
+        assertThat(resumed.points()).startsWith(step(1)).isEqualTo(whole.points());
+    }
+
+    @Test
+    void shouldFindWhereTensorBoardContinuesFromTheEndsOfTheFiles() throws IOException {
+        Path board = folder.resolve("tensorboard");
+        try (TensorBoardFile events = TensorBoardFile.create(board, "host", Clock.systemUTC())) {
+            for (int i = 1; i <= 1000; i++) {
+                append(i);
+                if (i <= 901) {
+                    events.write(step(i));
+                }
+            }
+        }
+        // a power cut leaves a torn record and zeros
+        Path written = Disk.list(board).get(0);
+        byte[] bytes = Files.readAllBytes(written);
+        Files.write(written, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
+        assertThat(TensorBoardSteps.last(board)).isEqualTo(900);
+
+        List<StepMetrics> read = new ArrayList<>();
+        MetricsTail tail = new MetricsTail(file);
+        tail.skipTowards(900);
+        tail.read(() -> {}, read::add);
+        assertThat(read).contains(step(901), step(1000)).hasSizeLessThan(210);
+        assertThat(tail.unreadable()).isZero();
     }
 
     @Test

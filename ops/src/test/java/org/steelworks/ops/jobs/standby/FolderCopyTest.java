@@ -77,6 +77,25 @@ class FolderCopyTest {
     }
 
     @Test
+    void shouldRepairOnlyTheEndOfALongLog() throws IOException {
+        byte[] shared = bytes(JobsFolder.PIECE, 1);
+        Path own = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
+        Path sameFile = Files.createLink(folder.resolve("link"), Files.write(own, shared));
+        int round = 0;
+        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.PIECE}) {
+            Path file = Files.write(write("metrics.jsonl", shared), bytes(end, ++round), StandardOpenOption.APPEND);
+            Files.setLastModifiedTime(file, FileTime.fromMillis(round));
+            copy.records(RUN);
+
+            assertThat(Files.mismatch(own, file)).isEqualTo(-1);
+            assertThat(Files.isSameFile(own, sameFile)).isTrue();
+        }
+        Path other = write("metrics.jsonl", bytes(3 * JobsFolder.PIECE, 99));
+        copy.records(RUN);
+        assertThat(Files.mismatch(own, other)).isEqualTo(-1);
+    }
+
+    @Test
     void shouldMakeTheFolderWhatTheOtherIsHoweverThatChanges() throws IOException {
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 23));
         for (int round = 0; round < 60; round++) {

@@ -1,0 +1,112 @@
+package org.steelworks.checkpoint.ledger;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
+
+/**
+ * What a reader knew at a position of a file that only grows, so that the next reader can start there. It is only a cache. It counts
+ * while the file has the same bytes just before that position, and short files have none. Owned by one thread.
+ */
+public final class Bookmark {
+    /** The folder with the bookmarks, beside their files. */
+    public static final String FOLDER = "bookmarks";
+
+    private static final int EVERY_BYTES = 512 << 10;
+    private static final int COMPARED_BYTES = 16 << 10;
+    private static final int MAX_BYTES = 16 << 20;
+    /** The position and the digest. The state follows as JSON. */
+    private static final int HEADER_BYTES = Long.BYTES + Digest128.BYTES;
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Logger LOG = LoggerFactory.getLogger(Bookmark.class);
+
+    private final Store store;
+    private final String file;
+    private final String folder;
+    private final String name;
+    private long position;
+
+    /** @param name differs for each kind of reader in the folder */
+    public Bookmark(Store store, String folder, String file, String name) {
+        this.store = store;
+        this.file = AtomicPublish.join(folder, file);
+        this.folder = AtomicPublish.join(folder, FOLDER);
+        this.name = name + ".mark";
+    }
+
+    /** The saved state; empty if there is none that fits the file. */
+    public <T> Optional<T> read(Class<T> type) {
+        String path = AtomicPublish.join(folder, name);
+        try {
+            return store.exists(path) ? Optional.ofNullable(read(path, type)) : Optional.empty();
+        } catch (IOException e) {
+            LOG.debug("{} is ignored, so all of {} is read", store.describe(path), file, e);
+            return Optional.empty();
+        }
+    }
+
+    private <T> T read(String path, Class<T> type) throws IOException {
+        try (Store.Input in = store.open(path)) {
+            if (in.size() < HEADER_BYTES || in.size() > MAX_BYTES) {
+                throw new IOException("it has " + in.size() + " bytes");
+            }
+            ByteBuffer bytes = ByteBuffer.allocate((int) in.size());
+            in.read(0, bytes);
+            long at = bytes.flip().getLong();
+            Digest128 saved = new Digest128(bytes.getLong(), bytes.getLong());
+            byte[] json = Arrays.copyOfRange(bytes.array(), HEADER_BYTES, bytes.limit());
+            if (!saved.equals(digest(at, json))) {
+                throw new IOException("it is damaged, or the file has changed");
+            }
+            T state = JSON.readValue(json, type);
+            position = at;
+            return state;
+        }
+    }
+
+    /** Saves the state at a position, if that is far from the last one. A failure only slows the next reader down. */
+    public void moveTo(long at, Supplier<?> state) {
+        if (Math.abs(at - position) < EVERY_BYTES) {
+            return;
+        }
+        position = at;
+        try {
+            byte[] json = JSON.writeValueAsBytes(state.get());
+            Digest128 digest = digest(at, json);
+            ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + json.length);
+            bytes.putLong(at).putLong(digest.high()).putLong(digest.low()).put(json);
+            store.makeFolder(folder);
+            new AtomicPublish(store).file(folder, name, bytes.array());
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be saved in {}, so a resume will take longer: {}",
+                    name,
+                    store.describe(folder),
+                    e.toString());
+        }
+    }
+
+    private Digest128 digest(long at, byte[] state) throws IOException {
+        try (Store.Input in = store.open(file)) {
+            if (at < 0 || at > in.size()) {
+                throw new IOException(file + " has no position " + at);
+            }
+            ByteBuffer before = ByteBuffer.allocate((int) Math.min(COMPARED_BYTES, at));
+            in.read(at - before.capacity(), before);
+            return new DigestStream()
+                    .put(before.flip())
+                    .put(ByteBuffer.wrap(state))
+                    .digest();
+        }
+    }
+}
