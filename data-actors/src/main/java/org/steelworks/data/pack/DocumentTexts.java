@@ -57,7 +57,7 @@ public final class DocumentTexts {
     private void take(PackInput.Row row, Consumer<String> texts) {
         if (row.reject() != null) {
             reject(row.reject());
-        } else if (row.text() != null) {
+        } else {
             texts.accept(row.text());
         }
     }

@@ -1,5 +1,7 @@
 package org.steelworks.data.pack;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Callable;
@@ -29,8 +31,8 @@ public final class OrderedTasks<R> implements AutoCloseable {
 
     /** Takes a task; may hand over earlier results and waits while too much is under way. */
     public void add(Callable<R> task, Consumer<R> ready) {
-        running.add(threads.submit(task));
-        while (running.size() >= window) {
+        submit(task);
+        while (isFull()) {
             handOver(ready);
         }
     }
@@ -42,10 +44,40 @@ public final class OrderedTasks<R> implements AutoCloseable {
         }
     }
 
+    /** Starts a task, for a caller that checks {@link #isFull} and calls {@link #take} itself. */
+    void submit(Callable<R> task) {
+        running.add(threads.submit(task));
+    }
+
+    boolean isFull() {
+        return running.size() >= window;
+    }
+
+    boolean isEmpty() {
+        return running.isEmpty();
+    }
+
+    /** Whether {@link #take} would return without waiting. */
+    boolean hasResult() {
+        return !running.isEmpty() && running.peek().isDone();
+    }
+
     private void handOver(Consumer<R> ready) {
         try {
-            ready.accept(running.remove().get());
+            ready.accept(take());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Waits for the result of the oldest task. */
+    R take() throws IOException {
+        try {
+            return running.remove().get();
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
             throw new IllegalStateException(
                     "a text could not be encoded: " + e.getCause().getMessage(), e.getCause());
         } catch (InterruptedException e) {

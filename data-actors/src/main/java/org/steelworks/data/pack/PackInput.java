@@ -31,13 +31,12 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
     private static final int LONGEST_DOCUMENT = 64 << 20;
 
     /**
-     * What a row gives: a text, or the reason why there is none; neither for one that is blank.
+     * What a row gives: a text, or the reason why there is none.
      *
      * @param text or null
      * @param reject or null
-     * @param number of the line, row or element, from 1
      */
-    record Row(String text, Reject reject, long number) {}
+    record Row(String text, Reject reject) {}
 
     static PackInput open(InputFiles.Input file, FieldRule fields) throws IOException, FormatScan.NotRead {
         FormatScan.Found found = fields == FieldRule.WANJUAN
@@ -52,40 +51,51 @@ record PackInput(InputFiles.Input file, FormatScan.Found found) {
      * @param progress hears the bytes read from disk, now and then
      */
     void forEach(Consumer<Row> rows, LongConsumer progress) throws IOException {
-        RawParser parser = found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
-        int longest = found.container() == Container.LINES ? LONGEST_LINE : LONGEST_DOCUMENT;
-        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
-        OpenRecords open = OpenRecords.open(
-                file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
+        RawParser parser = parser();
+        OpenRecords open = records();
         try (RecordSource records = open.records()) {
             long read = 0;
-            for (RawLine line = records.next(); line != null; line = records.next()) {
-                if (line.last() && !line.problem().isEmpty()) {
-                    // Training on a part of the data is nobody's wish.
-                    throw new IOException(line.problem());
-                }
+            for (RawLine line = next(records); line != null; line = next(records)) {
                 rows.accept(row(parser, line));
                 if (++read % REPORT_EVERY_ROWS == 0) {
                     progress.accept(open.bytesRead().getAsLong());
                 }
             }
-            for (long blank = records.blankLines(); blank > 0; blank--) {
-                rows.accept(new Row(null, null, 0));
-            }
         }
     }
 
-    private Row row(RawParser parser, RawLine line) {
+    /** Opens the file at its start. */
+    OpenRecords records() throws IOException {
+        int longest = found.container() == Container.LINES ? LONGEST_LINE : LONGEST_DOCUMENT;
+        Reading reading = Reading.whole(longest, ReadingRules.CORRECTED).in(found.encoding());
+        return OpenRecords.open(
+                file.path(), file.name(), found.container(), found.format().columns(TextField.TEXT), reading);
+    }
+
+    /** The next record, or null. Damage that loses an unknown number of records is an error. */
+    static RawLine next(RecordSource records) throws IOException {
+        RawLine line = records.next();
+        if (line != null && line.last() && !line.problem().isEmpty()) {
+            throw new IOException(line.problem());
+        }
+        return line;
+    }
+
+    RawParser parser() {
+        return found.format().parser(ReadingRules.CORRECTED, TextField.TEXT);
+    }
+
+    Row row(RawParser parser, RawLine line) {
         RawRecord record = found.format() == RawFormat.RECORDS ? PLAIN.parse(line) : parser.parse(line);
         if (found.format() == RawFormat.RECORDS && !(record instanceof RawRecord.Text)) {
             record = parser.parse(line);
         }
         if (record instanceof RawRecord.Text text) {
-            return new Row(text.text(), null, line.number());
+            return new Row(text.text(), null);
         }
         String reason = record instanceof RawRecord.Malformed malformed
                 ? malformed.reason()
                 : record instanceof RawRecord.Skipped skipped ? skipped.reason() : "text is null";
-        return new Row(null, new Reject(file.name(), line.number(), reason, RecordParser.excerpt(line)), line.number());
+        return new Row(null, new Reject(file.name(), line.number(), reason, RecordParser.excerpt(line)));
     }
 }

@@ -2,138 +2,178 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import org.steelworks.data.order.PythonRandom;
+import org.steelworks.core.digest.Sha256;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
 import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.data.shard.format.Packer;
-import org.steelworks.data.shard.format.RemainderRule;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Packs jsonl text into a folder of shards with an index. The result depends on the inputs and the rules alone, not on
- * the number of threads. Killed at any moment it leaves a folder without an index, and the next run begins afresh.
+ * the number of threads. Killed at any moment it leaves a folder without an index, and the next run continues after
+ * the last finished shard.
  */
 public final class PackRun {
-    private static final String PREFIX = "shard";
+    /** Raise this when the same inputs give other tokens or batches, so that an unfinished packing starts again. */
+    private static final int RULES_VERSION = 1;
 
-    private final PackProcess.Shared shared;
     private final PackSpec spec;
     private final Tokenizer tokenizer;
     private final InputFiles inputs;
-    private final List<ShardIndex.Shard> shards = new ArrayList<>();
-    private final List<String> notes = new ArrayList<>();
+    private final PackPlan plan;
+    private final RowEncoder encoder;
+    private final ShardWriter.Format format;
+    private final Consumer<String> notices;
 
-    private PackRun(PackProcess.Shared shared, Tokenizer tokenizer, InputFiles inputs) {
-        this.shared = shared;
-        this.spec = shared.spec();
+    private PackRun(PackSpec spec, Tokenizer tokenizer, InputFiles inputs, Consumer<String> notices)
+            throws InvalidTokenizer {
+        this.spec = spec;
         this.tokenizer = tokenizer;
         this.inputs = inputs;
-        notes.addAll(inputs.notes());
-    }
-
-    /**
-     * Packs. Blocks until done; reads, packs and reports on the caller's thread.
-     *
-     * @throws IOException when an input, the tokenizer or the output folder cannot be used; nothing is published then
-     */
-    public static PackReport run(PackSpec spec, Consumer<PackProgress> listener) throws IOException {
-        InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
-        try (Tokenizer tokenizer = Tokenizer.open(spec.tokenizer())) {
-            ShardFolder folder = ShardFolder.begin(spec.out(), spec.tokenizer());
-            boolean published = false;
-            Tally tally = new Tally(inputs.bytes(), listener);
-            try (RejectLog quarantine = new RejectLog(folder.aside());
-                    OrderedEncoder encoder = new OrderedEncoder(tokenizer, spec.parallelism())) {
-                PackProcess.Shared shared = new PackProcess.Shared(spec, encoder, quarantine, tally);
-                PackRun run = new PackRun(shared, tokenizer, inputs);
-                ShardIndex index = run.pack(folder);
-                quarantine.close();
-                folder.publish(index);
-                published = true;
-                return run.report(index);
-            } catch (UncheckedIOException e) {
-                throw e.getCause();
-            } finally {
-                if (!published) {
-                    folder.abandon();
-                }
-            }
-        }
-    }
-
-    private ShardIndex pack(ShardFolder folder) throws IOException {
-        if (inputs.bytes() == 0) {
-            throw new IOException(inputs.files().get(0).path()
-                    + (inputs.files().size() == 1 ? ": the file is empty" : ": this file and all others are empty")
-                    + "; --in takes files with one JSON object a line that has a \"text\"");
-        }
-        if (spec.rules() instanceof PackRules.Original original) {
-            packAsOriginal(folder, original);
-        } else {
-            process(folder, PREFIX, inputs.files(), RemainderRule.KEEP_ONCE, documentEnd());
-        }
-        if (shards.isEmpty()) {
-            throw new IOException("the " + inputs.files().size() + " input files hold no document, "
-                    + shared.quarantine().count()
-                    + " rows were rejected"
-                    + (shared.quarantine().count() == 0
-                            ? ""
-                            : ", the first: " + shared.quarantine().first().get(0))
-                    + "; --in takes files with one JSON object a line that has a \"text\"");
-        }
-        return new ShardIndex(
-                spec.blockLength(),
-                tokenizer.digest(),
-                tokenizer.vocabularySize(),
-                pad(),
-                eos(),
-                shared.tally().documents(),
-                shards);
-    }
-
-    private void packAsOriginal(ShardFolder folder, PackRules.Original original) throws IOException {
-        List<InputFiles.Input> files = new ArrayList<>(inputs.files());
-        new PythonRandom(PackRules.Original.FILE_ORDER_SEED).shuffle(files);
-        int processes = Math.min(original.processes(), files.size());
-        RemainderRule remainder = processes == 1 ? RemainderRule.ORIGINAL_SINGLE : RemainderRule.ORIGINAL_MULTIPLE;
-        for (int process = 0; process < processes; process++) {
-            List<InputFiles.Input> share = new ArrayList<>();
-            for (int i = process; i < files.size(); i += processes) {
-                share.add(files.get(i));
-            }
-            process(folder, original.set().prefix() + "_process" + process, share, remainder, new int[0]);
-        }
-    }
-
-    private void process(
-            ShardFolder folder, String prefix, List<InputFiles.Input> files, RemainderRule remainder, int[] documentEnd)
-            throws IOException {
-        ShardWriter.Format format = new ShardWriter.Format(
+        this.notices = notices;
+        this.plan = PackPlan.of(inputs.files(), spec.rules());
+        this.encoder = new RowEncoder(spec.rules(), tokenizer, eos());
+        this.format = new ShardWriter.Format(
                 TokenType.forVocabulary(tokenizer.vocabularySize()),
                 spec.blockLength(),
                 spec.shardTokens(),
                 spec.cutsSingleShard(),
                 pad());
-        try (ShardWriter writer = new ShardWriter(folder.aside(), prefix, format);
-                SourceWriter sources = writer.sources(eos())) {
-            Packer packer = new Packer(spec.shardTokens(), writer);
-            RemainderRule.Decision decision =
-                    new PackProcess(shared, packer, sources, documentEnd).run(files, remainder);
-            sources.finish();
-            notes.add(prefix + ": " + decision.reason());
-            shards.addAll(writer.sealed());
+    }
+
+    /** Packs without notices. */
+    public static PackReport run(PackSpec spec, Consumer<PackProgress> listener) throws IOException {
+        return run(spec, listener, notice -> {});
+    }
+
+    /**
+     * Packs. Blocks until done; writes and reports on the caller's thread.
+     *
+     * @param notices gets what cannot wait for the report: work that is kept or repeated, and a lack of disk space
+     * @throws IOException when an input, the tokenizer or the output folder cannot be used; nothing is published then
+     */
+    public static PackReport run(PackSpec spec, Consumer<PackProgress> listener, Consumer<String> notices)
+            throws IOException {
+        InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
+        try (Tokenizer tokenizer = Tokenizer.open(spec.tokenizer())) {
+            return new PackRun(spec, tokenizer, inputs, notices).pack(listener);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 
-    private int[] documentEnd() throws InvalidTokenizer {
-        return new int[] {eos()};
+    private PackReport pack(Consumer<PackProgress> listener) throws IOException {
+        String options = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eos())
+                .toString());
+        InputStamps stamps = new InputStamps(plan);
+        ShardFolder folder = ShardFolder.open(spec.out(), spec.tokenizer());
+        try (PackJournal journal = new PackJournal(folder, options, stamps)) {
+            try {
+                recover(folder, journal);
+                long written = journal.shards().stream()
+                        .mapToLong(shard -> shard.header().fileBytes())
+                        .sum();
+                FileStore disk = Files.getFileStore(spec.out());
+                // Some network file systems report no size.
+                if (disk.getTotalSpace() > 0) {
+                    new PackSpace(spec, inputs, encoder, format.type())
+                            .check(disk.getUsableSpace(), written)
+                            .ifPresent(notices);
+                }
+                PackReport report = write(folder, journal, listener);
+                folder.publish(report.index());
+                journal.close();
+                folder.cleanUp();
+                return report;
+            } catch (IOException | RuntimeException e) {
+                keepFinishedShards(folder, journal, e);
+                throw e;
+            }
+        }
+    }
+
+    private void recover(ShardFolder folder, PackJournal journal) throws IOException {
+        folder.recover();
+        if (inputs.bytes() == 0) {
+            throw new IOException(inputs.files().get(0).path()
+                    + (inputs.files().size() == 1 ? ": the file is empty" : ": this file and all others are empty")
+                    + "; --in takes files with one JSON object a line that has a \"text\"");
+        }
+        Optional<String> problem = journal.recover();
+        int kept = journal.shards().size();
+        if (kept > 0) {
+            notices.accept(spec.out() + ": resuming the interrupted packing after " + kept + " finished shards"
+                    + problem.map(why -> "; later ones are packed again, because " + why)
+                            .orElse(""));
+        } else {
+            problem.ifPresent(
+                    why -> notices.accept(spec.out() + ": the interrupted packing starts again, because " + why));
+        }
+        folder.keepOnly(journal.files());
+    }
+
+    private void keepFinishedShards(ShardFolder folder, PackJournal journal, Exception failure) {
+        try {
+            journal.flush();
+            if (journal.isEmpty()) {
+                journal.close();
+                folder.cleanUp();
+            } else if (!journal.shards().isEmpty()) {
+                notices.accept(journal.shards().size() + " finished shards are kept in " + folder.aside()
+                        + "; run the same command to resume");
+            }
+        } catch (IOException | RuntimeException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    private PackReport write(ShardFolder folder, PackJournal journal, Consumer<PackProgress> listener)
+            throws IOException {
+        ResumePoint resumed = journal.point();
+        Tally tally = new Tally(
+                inputs.bytes(), listener, resumed.counts(), journal.shards().size());
+        int groupRows = spec.rules() instanceof PackRules.Original original ? original.groupRows() : 1;
+        try (RejectLog quarantine = new RejectLog(folder.aside(), resumed)) {
+            PackProcess.Shared shared = new PackProcess.Shared(plan, quarantine, tally, journal, groupRows);
+            for (int process = journal.remainders().size();
+                    process < plan.shares().size();
+                    process++) {
+                process(folder, shared, process, process == resumed.process() ? resumed : ResumePoint.START);
+            }
+            journal.flush();
+            if (journal.shards().isEmpty()) {
+                journal.clear();
+                throw new IOException("the " + inputs.files().size() + " input files hold no document, "
+                        + quarantine.count() + " rows were rejected"
+                        + (quarantine.count() == 0
+                                ? ""
+                                : ", the first: " + quarantine.first().get(0))
+                        + "; --in takes files with one JSON object a line that has a \"text\"");
+            }
+            return report(journal, tally.counts(), quarantine);
+        }
+    }
+
+    private void process(ShardFolder folder, PackProcess.Shared shared, int process, ResumePoint from)
+            throws IOException {
+        PackPlan.Share share = plan.shares().get(process);
+        int finished = shared.journal().shardsOf(process);
+        try (BatchReader reader = new BatchReader(share.files(), from.position(), encoder, spec.parallelism());
+                ShardWriter writer = new ShardWriter(folder.aside(), share.prefix(), format, finished);
+                SourceWriter sources = writer.sources(eos())) {
+            Packer packer = new Packer(spec.shardTokens(), writer, finished, from.tokens());
+            new PackProcess(shared, process, writer, sources, packer).run(reader, from.position());
+        }
     }
 
     private int eos() throws InvalidTokenizer {
@@ -150,14 +190,24 @@ public final class PackRun {
                 + "\" in tokenizer_config.json to a token of its vocabulary");
     }
 
-    private PackReport report(ShardIndex index) {
+    private PackReport report(PackJournal journal, Tally.Counts counts, RejectLog quarantine) throws InvalidTokenizer {
+        ShardIndex index = new ShardIndex(
+                spec.blockLength(),
+                tokenizer.digest(),
+                tokenizer.vocabularySize(),
+                pad(),
+                eos(),
+                counts.documents(),
+                journal.shards());
+        List<String> notes = new ArrayList<>(inputs.notes());
+        notes.addAll(journal.remainders());
         return new PackReport(
                 index,
-                shared.tally().documents(),
-                shared.tally().tokens(),
-                shared.tally().blankLines(),
-                shared.quarantine().count(),
-                shared.quarantine().first(),
+                counts.documents(),
+                counts.tokens(),
+                counts.blankLines(),
+                quarantine.count(),
+                quarantine.first(),
                 tokenizer.engine(),
                 notes);
     }

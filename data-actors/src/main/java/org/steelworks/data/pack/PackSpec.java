@@ -13,7 +13,7 @@ import java.util.List;
  * @param blocksPerShard blocks of every shard; {@link #FIT} chooses {@value #FIT_BLOCKS}, and just as many as needed
  *     where all text fits one shard (the original's {@value #ORIGINAL_BLOCKS} under its rules)
  * @param rules how rows become documents and what becomes of bad ones
- * @param parallelism threads that encode text; does not change the result
+ * @param parallelism threads that parse and tokenize; does not change the result
  */
 public record PackSpec(
         List<Path> inputs,

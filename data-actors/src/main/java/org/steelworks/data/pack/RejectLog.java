@@ -1,40 +1,78 @@
 package org.steelworks.data.pack;
 
-import java.io.BufferedWriter;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedOutputStream;
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.unit.Quarantine;
+import org.steelworks.data.shard.ShardFolder;
+import org.steelworks.data.shard.ShardWriter;
 
 /** Keeps every row that became no document: all of them in {@code quarantine.jsonl}, the first ones in memory. */
 final class RejectLog implements AutoCloseable {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     private final Path file;
     private final List<Reject> first = new ArrayList<>();
-    private BufferedWriter writer;
+    private OutputStream writer;
     private long count;
+    private long bytes;
 
-    RejectLog(Path folder) {
-        this.file = folder.resolve("quarantine.jsonl");
+    /** Continues from a point, and removes the rows after it. */
+    RejectLog(Path folder, ResumePoint from) throws IOException {
+        this.file = folder.resolve(ShardFolder.QUARANTINE);
+        this.count = from.rejected();
+        this.bytes = from.quarantineBytes();
+        if (count > 0) {
+            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
+                    BufferedReader lines = Files.newBufferedReader(file)) {
+                channel.truncate(bytes);
+                for (String line : lines.lines().limit(PackReport.FIRST_REJECTS).toList()) {
+                    first.add(JSON.readValue(line, Reject.class));
+                }
+            }
+        }
     }
 
-    void add(Reject reject) {
+    void add(Reject reject) throws IOException {
         count++;
         if (first.size() < PackReport.FIRST_REJECTS) {
             first.add(reject);
         }
+        byte[] line = (Quarantine.line(reject) + "\n").getBytes(StandardCharsets.UTF_8);
+        bytes += line.length;
         try {
             if (writer == null) {
-                writer = Files.newBufferedWriter(file, StandardCharsets.UTF_8);
+                writer = new BufferedOutputStream(
+                        Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
             }
-            writer.write(Quarantine.line(reject) + "\n");
+            writer.write(line);
         } catch (IOException e) {
-            throw new UncheckedIOException(file + ": a bad row cannot be recorded", e);
+            throw ShardWriter.unwritable(file, e);
         }
+    }
+
+    void flush() throws IOException {
+        try {
+            if (writer != null) {
+                writer.flush();
+            }
+        } catch (IOException e) {
+            throw ShardWriter.unwritable(file, e);
+        }
+    }
+
+    long bytes() {
+        return bytes;
     }
 
     long count() {

@@ -10,11 +10,20 @@ final class Tally {
     private long documents;
     private long tokens;
     private long blankLines;
-    private long shardsOfDoneProcesses;
+    private long shards;
 
-    Tally(long bytesTotal, Consumer<PackProgress> listener) {
+    /** @param bytesDone of the files that were read to their end */
+    record Counts(long bytesDone, long documents, long tokens, long blankLines) {}
+
+    /** Continues from earlier counts. */
+    Tally(long bytesTotal, Consumer<PackProgress> listener, Counts from, long shards) {
         this.bytesTotal = bytesTotal;
         this.listener = listener;
+        this.bytesDone = from.bytesDone();
+        this.documents = from.documents();
+        this.tokens = from.tokens();
+        this.blankLines = from.blankLines();
+        this.shards = shards;
     }
 
     void document(int ids) {
@@ -22,35 +31,25 @@ final class Tally {
         tokens += ids;
     }
 
-    void blankLine() {
-        blankLines++;
+    void blankLines(long more) {
+        blankLines += more;
     }
 
-    /** @param shards that the process has sealed so far */
-    void report(InputFiles.Input file, long bytesOfFile, long shards) {
+    void sealed(int more) {
+        shards += more;
+    }
+
+    void report(InputFiles.Input file, long bytesOfFile) {
         long read = Math.min(bytesTotal, bytesDone + bytesOfFile);
-        listener.accept(
-                new PackProgress(file.name(), read, bytesTotal, documents, tokens, shardsOfDoneProcesses + shards));
+        listener.accept(new PackProgress(file.name(), read, bytesTotal, documents, tokens, shards));
     }
 
-    void fileDone(InputFiles.Input file, long shards) {
+    void fileDone(InputFiles.Input file) {
         bytesDone += file.bytes();
-        report(file, 0, shards);
+        report(file, 0);
     }
 
-    void processDone(long shards) {
-        shardsOfDoneProcesses += shards;
-    }
-
-    long documents() {
-        return documents;
-    }
-
-    long tokens() {
-        return tokens;
-    }
-
-    long blankLines() {
-        return blankLines;
+    Counts counts() {
+        return new Counts(bytesDone, documents, tokens, blankLines);
     }
 }

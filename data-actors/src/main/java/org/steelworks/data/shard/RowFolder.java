@@ -3,6 +3,7 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.Tokenizer;
@@ -19,11 +20,11 @@ public final class RowFolder implements AutoCloseable {
     private final ShardFolder folder;
     private final ShardWriter writer;
     private final SourceWriter sources;
+    private final List<ShardIndex.Shard> shards = new ArrayList<>();
     private final int rowLength;
     private final long shardRows;
     private long rows;
     private long open;
-    private boolean published;
 
     /**
      * Begins a folder.
@@ -38,7 +39,8 @@ public final class RowFolder implements AutoCloseable {
         this.writer = new ShardWriter(
                 folder.aside(),
                 PREFIX,
-                new ShardWriter.Format(TokenType.INT32, rowLength, shardRows * rowLength, true, padding));
+                new ShardWriter.Format(TokenType.INT32, rowLength, shardRows * rowLength, true, padding),
+                0);
         this.sources = writer.sources(-1);
     }
 
@@ -66,8 +68,9 @@ public final class RowFolder implements AutoCloseable {
         }
     }
 
-    private void seal() {
+    private void seal() throws IOException {
         writer.seal(open * rowLength);
+        shards.add(writer.takeSealed().get(0).hashed());
         open = 0;
     }
 
@@ -94,8 +97,8 @@ public final class RowFolder implements AutoCloseable {
                 tokenizer.special().pad().orElse(end),
                 end,
                 rows,
-                writer.sealed()));
-        published = true;
+                shards));
+        folder.cleanUp();
     }
 
     /** Forgets rows that were not published. */
@@ -104,8 +107,6 @@ public final class RowFolder implements AutoCloseable {
         try (sources) {
             writer.close();
         }
-        if (!published) {
-            folder.abandon();
-        }
+        folder.cleanUp();
     }
 }

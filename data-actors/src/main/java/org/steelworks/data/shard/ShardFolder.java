@@ -6,17 +6,23 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * The folder that a packing writes to. Everything is written aside, synced, and renamed into place, the index last: a
- * folder with an index is complete. What a killed packing left is removed when the next one begins.
+ * folder with an index is complete. What a killed packing left stays aside until the next one decides what to keep.
  */
 public final class ShardFolder {
+    /** The file with the rows that became no document. */
+    public static final String QUARANTINE = "quarantine.jsonl";
+
     static final String TOKENIZER = "tokenizer";
     private static final String ASIDE = ".packing";
+    private static final String JOURNAL = "journal";
     private static final List<String> TOKENIZER_FILES = List.of(
             "tokenizer.json",
             "tokenizer_config.json",
@@ -37,27 +43,63 @@ public final class ShardFolder {
         this.tokenizer = tokenizer;
     }
 
-    /** Prepares the folder; refuses one that holds shards, or another tokenizer than the one used. */
+    /** Prepares the folder for a writer that does not resume. */
     public static ShardFolder begin(Path out, Path tokenizer) throws IOException {
+        ShardFolder folder = open(out, tokenizer);
+        folder.recover();
+        folder.keepOnly(Set.of());
+        return folder;
+    }
+
+    /** Refuses a complete folder, and changes no file. Call {@link #recover} and {@link #keepOnly} before writing. */
+    public static ShardFolder open(Path out, Path tokenizer) throws IOException {
         Files.createDirectories(out);
         ShardFolder folder = new ShardFolder(out, tokenizer);
         if (Files.exists(out.resolve(ShardIndex.FILE))) {
             throw new FileAlreadyExistsException(out.resolve(ShardIndex.FILE)
                     + ": this folder holds packed shards already; choose another with --out, or remove them first");
         }
-        folder.removeLeftovers();
+        Files.createDirectories(folder.aside);
+        return folder;
+    }
+
+    /** Undoes an interrupted publication. Refuses a folder with other shards, or with another tokenizer. */
+    public void recover() throws IOException {
+        takeBack();
         List<Path> shards = Disk.list(out, file -> file.toString().endsWith(".bin"));
         if (!shards.isEmpty()) {
             throw new FileAlreadyExistsException(shards.get(0) + ": this folder holds " + shards.size()
                     + " token files already; choose another with --out, or remove them first");
         }
-        if (Files.exists(out.resolve(TOKENIZER)) && !folder.holdsTokenizer()) {
+        if (Files.exists(out.resolve(TOKENIZER)) && !holdsTokenizer()) {
             throw new FileAlreadyExistsException(
                     out.resolve(TOKENIZER) + ": is in the way, the tokenizer's files are copied"
                             + " there; choose another folder with --out, or remove it first");
         }
-        Files.createDirectories(folder.aside);
-        return folder;
+    }
+
+    /** Deletes all that was written aside, except these files and the journal. */
+    public void keepOnly(Set<Path> kept) throws IOException {
+        for (Path file : written()) {
+            if (!kept.contains(file)) {
+                Disk.delete(file);
+            }
+        }
+    }
+
+    /** Where the writer may record its progress. This file is not published. */
+    public Path journal() {
+        return aside.resolve(JOURNAL);
+    }
+
+    /** The paths of a shard and of its source file. */
+    public static List<Path> files(Path folder, ShardIndex.Shard shard) {
+        Path file = folder.resolve(shard.file());
+        return List.of(file, SourceFile.of(file));
+    }
+
+    private List<Path> written() throws IOException {
+        return Disk.list(aside, file -> !file.equals(journal()));
     }
 
     /** Where to write. */
@@ -72,11 +114,11 @@ public final class ShardFolder {
         }
         Path indexAside = aside.resolve(ShardIndex.FILE);
         Files.write(indexAside, index.toJson().getBytes(StandardCharsets.UTF_8));
-        for (Path file : Disk.list(aside)) {
+        for (Path file : written()) {
             Disk.sync(file);
         }
         Disk.sync(aside);
-        for (Path file : Disk.list(aside)) {
+        for (Path file : written()) {
             if (!file.equals(indexAside)) {
                 Files.move(file, out.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             }
@@ -84,31 +126,38 @@ public final class ShardFolder {
         Disk.sync(out);
         Files.move(indexAside, out.resolve(ShardIndex.FILE), StandardCopyOption.ATOMIC_MOVE);
         Disk.sync(out);
-        Files.delete(aside);
-        Disk.sync(out);
     }
 
-    /** Forgets what was written aside. */
-    public void abandon() throws IOException {
+    /** Deletes what is left aside, published or not. Close its files first, because NFS keeps open ones. */
+    public void cleanUp() throws IOException {
         Disk.delete(aside);
     }
 
-    /** An index aside means that the killed packing had begun to rename: what is no longer aside is ours to remove. */
-    private void removeLeftovers() throws IOException {
-        if (Files.exists(aside.resolve(ShardIndex.FILE))) {
-            try {
-                for (ShardIndex.Shard shard : ShardIndex.read(aside).shards()) {
-                    Files.deleteIfExists(out.resolve(shard.file()));
-                }
-                if (!Files.exists(aside.resolve(TOKENIZER)) && !holdsTokenizer()) {
-                    Disk.delete(out.resolve(TOKENIZER));
-                }
-            } catch (InvalidShard e) {
-                // A torn index was never synced, so no renaming had begun and nothing of ours is in the folder.
-                Disk.delete(aside);
+    /** An index aside means that the killed packing had begun to rename: what is no longer aside is moved back. */
+    private void takeBack() throws IOException {
+        if (!Files.exists(aside.resolve(ShardIndex.FILE))) {
+            return;
+        }
+        List<Path> published = new ArrayList<>();
+        try {
+            ShardIndex.read(aside).shards().forEach(shard -> published.addAll(files(out, shard)));
+        } catch (InvalidShard e) {
+            // A torn index was never synced, so no renaming had begun and nothing of ours is in the folder.
+            return;
+        }
+        // Copied, not moved: the file may belong to steel prepare if this packing rejected nothing.
+        if (Files.exists(out.resolve(QUARANTINE)) && !Files.exists(aside.resolve(QUARANTINE))) {
+            Files.copy(out.resolve(QUARANTINE), aside.resolve(QUARANTINE));
+        }
+        if (!holdsTokenizer()) {
+            published.add(out.resolve(TOKENIZER));
+        }
+        for (Path file : published) {
+            Path back = aside.resolve(file.getFileName());
+            if (Files.exists(file) && !Files.exists(back)) {
+                Files.move(file, back, StandardCopyOption.ATOMIC_MOVE);
             }
         }
-        Disk.delete(aside);
     }
 
     private boolean holdsTokenizer() throws IOException {

@@ -7,19 +7,19 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
-/** Writes the shards of one packing process, each synced to disk when sealed. Memory: one buffer. Not thread-safe. */
+/** Writes the shards of one packing process. The caller hashes and syncs them. Not thread-safe. */
 public final class ShardWriter implements Packer.Shards, AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
+    private static final int PADDING_TOKENS = 4096;
 
     /**
      * How shards look.
@@ -29,31 +29,49 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
      */
     public record Format(TokenType type, int blockLength, long elements, boolean fit, int padId) {}
 
+    /** A shard whose file is complete. {@code tokens} does not count padding. */
+    public record Sealed(Path file, ShardHeader header, long blocks, long tokens) {
+        /** Reads the file. Any thread may do that. */
+        public ShardIndex.Shard hashed() throws IOException {
+            return new ShardIndex.Shard(file.getFileName().toString(), FileDigest.sha256(file), header, blocks, tokens);
+        }
+    }
+
     private final Path folder;
     private final String prefix;
     private final Format format;
-    private final List<ShardIndex.Shard> sealed = new ArrayList<>();
+    private final List<Sealed> sealed = new ArrayList<>();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    private MessageDigest digest;
+    private int current;
     private FileChannel channel;
 
-    public ShardWriter(Path folder, String prefix, Format format) {
+    /** @param first number of the first shard to write */
+    public ShardWriter(Path folder, String prefix, Format format, int first) {
+        this.current = first;
         this.folder = folder;
         this.prefix = prefix;
         this.format = format;
     }
 
-    /** The shards sealed so far, in order. */
-    public List<ShardIndex.Shard> sealed() {
-        return List.copyOf(sealed);
+    /** The shards sealed since the last call, in order. */
+    public List<Sealed> takeSealed() {
+        List<Sealed> taken = List.copyOf(sealed);
+        sealed.clear();
+        return taken;
     }
 
     @Override
     public void tokens(int[] ids, int from, int to) {
         try {
             openIfNeeded();
-            for (int i = from; i < to; i++) {
-                put(ids[i]);
+            int at = from;
+            while (at < to) {
+                if (buffer.remaining() < Long.BYTES) {
+                    drain();
+                }
+                int count = Math.min(to - at, buffer.remaining() / format.type().bytes());
+                format.type().put(buffer, ids, at, count);
+                at += count;
             }
         } catch (IOException e) {
             throw failed(e);
@@ -64,28 +82,23 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     public void seal(long used) {
         try {
             openIfNeeded();
-            boolean cut = format.fit() && sealed.isEmpty() && used < format.elements();
+            boolean cut = format.fit() && current == 0 && used < format.elements();
             long whole = (used + format.blockLength() - 1) / format.blockLength() * format.blockLength();
             long elements = cut ? whole : format.elements();
-            for (long i = used; i < elements; i++) {
-                put(format.padId());
+            int[] padding = new int[(int) Math.min(elements - used, PADDING_TOKENS)];
+            Arrays.fill(padding, format.padId());
+            for (long left = elements - used; left > 0; left -= padding.length) {
+                tokens(padding, 0, (int) Math.min(left, padding.length));
             }
             drain();
-            String sha256 = Sha256.hex(digest);
             ShardHeader header = new ShardHeader(format.type(), elements);
             if (cut) {
                 channel.write(header.encode(), 0);
             }
-            channel.force(true);
             channel.close();
             channel = null;
-            String name = name(sealed.size());
-            sealed.add(new ShardIndex.Shard(
-                    name,
-                    cut ? FileDigest.sha256(folder.resolve(name)) : sha256,
-                    header,
-                    elements / format.blockLength(),
-                    used));
+            sealed.add(new Sealed(folder.resolve(name(current)), header, elements / format.blockLength(), used));
+            current++;
         } catch (IOException e) {
             throw failed(e);
         }
@@ -97,28 +110,19 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
      * @param end the token that ends a document
      */
     public SourceWriter sources(int end) {
-        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end);
+        return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end, current);
     }
 
     private void openIfNeeded() throws IOException {
         if (channel == null) {
-            digest = Sha256.digest();
             channel = FileChannel.open(
-                    folder.resolve(name(sealed.size())), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                    folder.resolve(name(current)), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             buffer.put(new ShardHeader(format.type(), format.elements()).encode());
         }
     }
 
-    private void put(int id) throws IOException {
-        if (buffer.remaining() < Long.BYTES) {
-            drain();
-        }
-        format.type().put(buffer, id);
-    }
-
     private void drain() throws IOException {
         buffer.flip();
-        digest.update(buffer.duplicate());
         Disk.write(channel, buffer);
         buffer.clear();
     }
@@ -127,11 +131,17 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         return String.format(Locale.ROOT, "%s_%010d.bin", prefix, number);
     }
 
-    private UncheckedIOException failed(IOException e) {
-        return new UncheckedIOException(new IOException(
-                folder.resolve(name(sealed.size())) + ": cannot be written (" + e.getMessage()
+    /** The error for a failure to write the current shard. */
+    public UncheckedIOException failed(IOException e) {
+        return new UncheckedIOException(unwritable(folder.resolve(name(current)), e));
+    }
+
+    /** The error for a failure to write any file of a packing. */
+    public static IOException unwritable(Path path, IOException e) {
+        return new IOException(
+                path + ": cannot be written (" + e.getMessage()
                         + "); make room or choose another folder, then pack again",
-                e));
+                e);
     }
 
     @Override

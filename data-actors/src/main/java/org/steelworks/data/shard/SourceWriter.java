@@ -21,6 +21,7 @@ public final class SourceWriter implements Closeable {
     private final LongFunction<Path> shards;
     private final long shardTokens;
     private final int end;
+    private final long firstShard;
     private Writer out;
     private long shard = -1;
 
@@ -37,8 +38,10 @@ public final class SourceWriter implements Closeable {
     /**
      * @param shards the file of each shard, by its number
      * @param end the token that ends a document
+     * @param firstShard the shards before it have their files already
      */
-    SourceWriter(LongFunction<Path> shards, long shardTokens, int end) {
+    SourceWriter(LongFunction<Path> shards, long shardTokens, int end, long firstShard) {
+        this.firstShard = firstShard;
         this.shards = shards;
         this.shardTokens = shardTokens;
         this.end = end;
@@ -64,7 +67,8 @@ public final class SourceWriter implements Closeable {
 
     /** @param delimited whether the record's last token, and no other, is the end token */
     private void add(SourceFile.Source source, long position, long tokens, boolean delimited) throws IOException {
-        for (long number = position / shardTokens; number <= (position + tokens - 1) / shardTokens; number++) {
+        long first = Math.max(firstShard, position / shardTokens);
+        for (long number = first; number <= (position + tokens - 1) / shardTokens; number++) {
             if (number != shard) {
                 begin(number);
             }

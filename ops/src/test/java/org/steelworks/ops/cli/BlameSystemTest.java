@@ -84,7 +84,7 @@ class BlameSystemTest {
     private static void plant(String prose) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         try (Tokenizer tokenizer = Tokenizer.open(folder.resolve("tokenizer"))) {
-            int[] ids = tokenizer.encodeAll(List.of(prose)).get(0);
+            int[] ids = tokenizer.encode(prose);
             int cut = ((SPIKE - 1) * BATCH + 1) * 65 + 20;
             Files.writeString(data.resolve("a.jsonl"), row(tokenizer.decode(Arrays.copyOf(ids, cut), false)));
             Files.writeString(

@@ -23,16 +23,28 @@ public final class Packer {
 
     /** @param elements tokens of a shard, a whole number of blocks */
     public Packer(long elements, Shards shards) {
+        this(elements, shards, 0, 0);
+    }
+
+    /**
+     * Continues a series. Ids that fall into its sealed shards are counted and discarded.
+     *
+     * @param tokens position of the next id, at most the end of the sealed shards
+     */
+    public Packer(long elements, Shards shards, long sealed, long tokens) {
         if (elements < 1) {
             throw new IllegalArgumentException("a shard holds at least one token, got " + elements);
         }
         this.elements = elements;
         this.shards = shards;
+        this.sealed = sealed;
+        this.tokens = tokens;
     }
 
     /** Appends all of {@code ids}. */
     public void append(int[] ids) {
-        int from = 0;
+        int from = (int) Math.min(ids.length, Math.max(0, sealed * elements - tokens));
+        tokens += from;
         while (used + (ids.length - from) > elements) {
             int part = (int) (elements - used);
             pass(ids, from, from + part);

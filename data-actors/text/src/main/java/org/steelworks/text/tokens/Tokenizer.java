@@ -178,11 +178,6 @@ public final class Tokenizer implements AutoCloseable {
         return text;
     }
 
-    /** The ids of each text, in order. */
-    public List<int[]> encodeAll(List<String> texts) {
-        return texts.stream().map(this::encode).toList();
-    }
-
     /**
      * The text of ids; bytes that are no UTF-8 become U+FFFD.
      *

@@ -35,6 +35,11 @@ public final class ProgressLine implements AutoCloseable {
                 .add("left " + Eta.text(secondsLeft(done, total, nanoClock.getAsLong()))));
     }
 
+    /** Prints a line that stays. */
+    public void say(String line) {
+        status.say(line);
+    }
+
     private double secondsLeft(long done, long total, long now) {
         long mine = done - firstDone;
         return mine <= 0 ? Double.NaN : (now - beganNs) / 1e9 / mine * (total - done);

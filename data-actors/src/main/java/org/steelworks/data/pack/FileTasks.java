@@ -1,0 +1,198 @@
+package org.steelworks.data.pack;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.apache.commons.io.input.BoundedInputStream;
+import org.steelworks.data.read.Container;
+import org.steelworks.data.read.LineSource;
+import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.RawFile;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FormatScan;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.text.encoding.Encoding;
+
+/**
+ * Divides one file into tasks that each give a {@link PackBatch}. A task reads its own bytes if the file has plain UTF-8
+ * lines, or is a page or an office document. Other files are split into records on the caller's thread. Not thread-safe.
+ */
+final class FileTasks implements Closeable {
+    static final int BATCH_BYTES = 1 << 17;
+    private static final int BATCH_RECORDS = 2048;
+    private static final int SEARCH_BYTES = 4096;
+    private static final long FILE_END = Long.MAX_VALUE;
+
+    private final InputFiles.Input file;
+    private final RowEncoder encoder;
+    /** Null if the format is unknown; {@link #notRead} then says why. */
+    private PackInput input;
+
+    private String notRead;
+    private long offset;
+    private long toSkip;
+    private FileChannel channel;
+    private OpenRecords stream;
+    private boolean ended;
+
+    /** Detects the file's format, and leaves nothing open. */
+    FileTasks(InputFiles.Input file, InputPosition from, RowEncoder encoder) throws IOException {
+        this.file = file;
+        this.encoder = encoder;
+        this.offset = from.offset();
+        this.toSkip = from.records();
+        try {
+            input = encoder.isOriginal()
+                    ? new PackInput(file, new FormatScan.Found(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
+                    : PackInput.open(file, encoder.rules().fields());
+        } catch (FormatScan.NotRead e) {
+            notRead = "the file was not read: " + e.getMessage();
+        }
+    }
+
+    boolean hasNext() {
+        return !ended;
+    }
+
+    Callable<PackBatch> next() throws IOException {
+        long skip = toSkip;
+        toSkip = 0;
+        if (input == null) {
+            ended = true;
+            return () -> last(List.of(new PackBatch.Rejected(0, notRead, "", false)), 0);
+        }
+        Container container = input.found().container();
+        if (container == Container.HTML || container == Container.OFFICE) {
+            ended = true;
+            return () -> document(skip);
+        }
+        if (container == Container.LINES
+                && container.isDivisible(file.name())
+                && input.found().encoding() == Encoding.UTF_8) {
+            long start = offset;
+            long end = lineStartAfter(start + BATCH_BYTES);
+            offset = end;
+            ended = end == FILE_END;
+            return () -> range(start, end, skip);
+        }
+        return streamed(skip);
+    }
+
+    /** Lines end at LF, CR or CR LF, as in {@link LineSource}. */
+    private long lineStartAfter(long from) throws IOException {
+        if (channel == null) {
+            channel = FileChannel.open(file.path());
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(SEARCH_BYTES);
+        boolean afterReturn = false;
+        for (long at = from; channel.read(bytes.clear(), at) >= 0; at += bytes.position()) {
+            for (int i = 0; i < bytes.position(); i++) {
+                byte b = bytes.get(i);
+                if (b == '\n' || afterReturn) {
+                    return at + i + (b == '\n' ? 1 : 0);
+                }
+                afterReturn = b == '\r';
+            }
+        }
+        return FILE_END;
+    }
+
+    private PackBatch range(long start, long end, long skip) throws IOException {
+        try (RecordSource lines = lines(BoundedInputStream.builder()
+                .setInputStream(RawFile.open(file.path(), start))
+                .setMaxCount(end - start)
+                .get())) {
+            List<PackBatch.Row> rows = encoder.encode(input, rest(lines, skip), start == 0);
+            return end == FILE_END
+                    ? last(rows, blankLines(lines))
+                    : new PackBatch(rows, lines.lines(), blankLines(lines), end, PackBatch.Boundary.RANGE);
+        }
+    }
+
+    private PackBatch document(long skip) throws IOException {
+        try (RecordSource parts = input.records().records()) {
+            return last(encoder.encode(input, rest(parts, skip), true), blankLines(parts));
+        }
+    }
+
+    private Callable<PackBatch> streamed(long skip) throws IOException {
+        if (stream == null) {
+            stream = encoder.isOriginal() ? compressedLines() : input.records();
+            skip(stream.records(), skip);
+        }
+        List<RawLine> records = new ArrayList<>();
+        long bytes = 0;
+        while (bytes < BATCH_BYTES && records.size() < BATCH_RECORDS) {
+            RawLine line = read(stream.records());
+            if (line == null) {
+                ended = true;
+                long blank = blankLines(stream.records());
+                return () -> last(encoder.encode(input, records, true), blank);
+            }
+            records.add(line);
+            bytes += line.bytes().length;
+        }
+        long end = stream.bytesRead().getAsLong();
+        return () -> new PackBatch(encoder.encode(input, records, true), 0, 0, end, PackBatch.Boundary.NONE);
+    }
+
+    private OpenRecords compressedLines() throws IOException {
+        RawFile.Counted counted = RawFile.open(file.path(), 0);
+        return new OpenRecords(lines(RawFile.unpacked(file.name(), counted)), counted::count);
+    }
+
+    private RecordSource lines(InputStream in) {
+        return new LineSource(in, 0, Long.MAX_VALUE, PackInput.LONGEST_LINE, encoder.isOriginal());
+    }
+
+    private List<RawLine> rest(RecordSource source, long skip) throws IOException {
+        skip(source, skip);
+        List<RawLine> records = new ArrayList<>();
+        for (RawLine line = read(source); line != null; line = read(source)) {
+            records.add(line);
+        }
+        return records;
+    }
+
+    private void skip(RecordSource source, long records) throws IOException {
+        for (long i = 0; i < records; i++) {
+            if (read(source) == null) {
+                throw new IOException("it has fewer records than the interrupted packing read");
+            }
+        }
+    }
+
+    private RawLine read(RecordSource source) throws IOException {
+        long blank = source.blankLines();
+        RawLine line = PackInput.next(source);
+        // A blank line is reported as a problem, but Steel-LLM parses it like any other row.
+        return encoder.isOriginal() && source.blankLines() > blank
+                ? new RawLine(line.number(), line.index(), line.bytes(), "", false)
+                : line;
+    }
+
+    private long blankLines(RecordSource source) {
+        return encoder.isOriginal() ? 0 : source.blankLines();
+    }
+
+    private PackBatch last(List<PackBatch.Row> rows, long blankLines) {
+        return new PackBatch(rows, 0, blankLines, file.bytes(), PackBatch.Boundary.FILE);
+    }
+
+    /** Tasks that were handed out remain valid. */
+    @Override
+    public void close() throws IOException {
+        if (channel != null) {
+            channel.close();
+        }
+        if (stream != null) {
+            stream.records().close();
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package org.steelworks.data.pack;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.steelworks.core.digest.Sha256;
+
+/**
+ * For each input, a digest of the names, sizes and times of all inputs up to it. A shard does not depend on later
+ * inputs, so repairing or removing a damaged file keeps the shards before it.
+ */
+final class InputStamps {
+    /** By process and file. The extra last digest of a process stands for the end of its files. */
+    private final List<List<String>> digests = new ArrayList<>();
+
+    InputStamps(PackPlan plan) throws IOException {
+        String digest = plan.remainder().name();
+        for (PackPlan.Share share : plan.shares()) {
+            List<String> ofShare = new ArrayList<>();
+            for (InputFiles.Input file : share.files()) {
+                digest = Sha256.of(digest
+                        + new TreeMap<>(Files.readAttributes(file.path(), "unix:size,lastModifiedTime,ctime"))
+                        + file.name());
+                ofShare.add(digest);
+            }
+            digest = Sha256.of(digest);
+            ofShare.add(digest);
+            digests.add(ofShare);
+        }
+    }
+
+    /** Empty if the inputs have no such place. */
+    String upTo(ResumePoint point) {
+        List<String> ofShare = point.process() < digests.size() ? digests.get(point.process()) : List.of();
+        return point.position().file() < ofShare.size()
+                ? ofShare.get(point.position().file())
+                : "";
+    }
+}

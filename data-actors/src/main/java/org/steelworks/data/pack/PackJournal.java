@@ -1,0 +1,235 @@
+package org.steelworks.data.pack;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
+import org.steelworks.data.shard.ShardFolder;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.ShardWriter;
+
+/**
+ * The finished shards of a packing, each with the point from which the packing continues. Shards are synced and hashed
+ * in the background, and their line is appended afterwards. A lost or torn line only repeats work, so the journal
+ * itself is not synced. Its lock keeps a second packing out of the folder. Not thread-safe.
+ */
+final class PackJournal implements Closeable {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int SEALING_THREADS = 4;
+
+    /**
+     * One line.
+     *
+     * @param options all that decides the output, apart from the inputs
+     * @param inputs see {@link InputStamps}
+     * @param outputs digest of the sizes and times of the shards' files
+     * @param shards sealed since the line before
+     * @param remainder what became of the last tokens if the process has ended; otherwise empty
+     */
+    record Entry(
+            String options,
+            String inputs,
+            String outputs,
+            List<ShardIndex.Shard> shards,
+            ResumePoint point,
+            String remainder) {}
+
+    private final Path folder;
+    private final FileChannel file;
+    private final String options;
+    private final InputStamps inputs;
+    private final List<Entry> entries = new ArrayList<>();
+    private final OrderedTasks<Entry> sealing = new OrderedTasks<>("pack-seal", SEALING_THREADS);
+    /** After a failure nothing more is appended, because the lines must have no gap. */
+    private boolean failed;
+
+    PackJournal(ShardFolder out, String options, InputStamps inputs) throws IOException {
+        this.folder = out.aside();
+        this.options = options;
+        this.inputs = inputs;
+        this.file = FileChannel.open(
+                out.journal(), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        try {
+            if (!lock()) {
+                throw new FileAlreadyExistsException(folder.getParent()
+                        + ": another steel pack is writing to this folder; wait for it, or choose another with --out");
+            }
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    private boolean lock() throws IOException {
+        try {
+            return file.tryLock() != null;
+        } catch (OverlappingFileLockException e) {
+            return false;
+        }
+    }
+
+    /** Reads the lines that are still valid, and removes the others. Returns why any were removed. */
+    Optional<String> recover() throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
+        Disk.read(file, bytes, 0);
+        Optional<String> problem = Optional.empty();
+        int valid = 0;
+        for (int end = 0; end < bytes.position() && problem.isEmpty(); end++) {
+            if (bytes.get(end) == '\n') {
+                try {
+                    Entry entry = JSON.readValue(
+                            new String(bytes.array(), valid, end - valid, StandardCharsets.UTF_8), Entry.class);
+                    problem = problem(entry);
+                    if (problem.isEmpty()) {
+                        entries.add(entry);
+                        valid = end + 1;
+                    }
+                } catch (JsonProcessingException e) {
+                    problem = Optional.of("its journal is damaged");
+                }
+            }
+        }
+        file.truncate(valid).position(valid);
+        return problem;
+    }
+
+    private Optional<String> problem(Entry entry) throws IOException {
+        if (!options.equals(entry.options())) {
+            return Optional.of("the options, the tokenizer or the release have changed");
+        }
+        if (!inputs.upTo(entry.point()).equals(entry.inputs())) {
+            return Optional.of("input files were changed, added or removed");
+        }
+        if (!stamp(entry.shards()).equals(entry.outputs())
+                || folder.resolve(ShardFolder.QUARANTINE).toFile().length()
+                        < entry.point().quarantineBytes()) {
+            return Optional.of("files in " + folder + " were changed or removed");
+        }
+        return Optional.empty();
+    }
+
+    private String stamp(List<ShardIndex.Shard> shards) throws IOException {
+        StringBuilder stamp = new StringBuilder();
+        for (Path path : files(shards)) {
+            stamp.append(Files.size(path)).append(' ').append(Files.getLastModifiedTime(path));
+        }
+        return Sha256.of(stamp.toString());
+    }
+
+    /** Those that exist: a shard of padding has no source file. */
+    private List<Path> files(List<ShardIndex.Shard> shards) {
+        return shards.stream()
+                .flatMap(shard -> ShardFolder.files(folder, shard).stream())
+                .filter(Files::exists)
+                .toList();
+    }
+
+    /** Starts to record shards. Their source files must be closed, and the quarantine flushed. */
+    void add(List<ShardWriter.Sealed> sealed, ResumePoint point, String remainder) throws IOException {
+        sealing.submit(() -> {
+            List<ShardIndex.Shard> shards = new ArrayList<>();
+            for (ShardWriter.Sealed shard : sealed) {
+                shards.add(shard.hashed());
+            }
+            for (Path path : files(shards)) {
+                Disk.sync(path);
+            }
+            if (point.quarantineBytes() > 0) {
+                Disk.sync(folder.resolve(ShardFolder.QUARANTINE));
+            }
+            Disk.sync(folder);
+            return new Entry(options, inputs.upTo(point), stamp(shards), shards, point, remainder);
+        });
+        appendReady();
+    }
+
+    /** Appends the lines that are ready. Waits only if the disk has fallen behind. */
+    void appendReady() throws IOException {
+        while (sealing.hasResult() || sealing.isFull()) {
+            appendNext();
+        }
+    }
+
+    /** Waits until all shards are recorded. */
+    void flush() throws IOException {
+        while (!failed && !sealing.isEmpty()) {
+            appendNext();
+        }
+    }
+
+    private void appendNext() throws IOException {
+        failed = true;
+        try {
+            Entry entry = sealing.take();
+            Disk.write(file, StandardCharsets.UTF_8.encode(JSON.writeValueAsString(entry) + "\n"));
+            entries.add(entry);
+        } catch (IOException e) {
+            throw ShardWriter.unwritable(folder, e);
+        }
+        failed = false;
+    }
+
+    void clear() throws IOException {
+        entries.clear();
+        file.truncate(0);
+    }
+
+    boolean isEmpty() throws IOException {
+        return file.size() == 0;
+    }
+
+    ResumePoint point() {
+        return entries.isEmpty()
+                ? ResumePoint.START
+                : entries.get(entries.size() - 1).point();
+    }
+
+    List<ShardIndex.Shard> shards() {
+        return entries.stream().flatMap(entry -> entry.shards().stream()).toList();
+    }
+
+    int shardsOf(int process) {
+        return entries.stream()
+                .filter(entry -> entry.point().process() == process)
+                .mapToInt(entry -> entry.shards().size())
+                .sum();
+    }
+
+    /** One sentence for each process that has ended. */
+    List<String> remainders() {
+        return entries.stream()
+                .map(Entry::remainder)
+                .filter(note -> !note.isEmpty())
+                .toList();
+    }
+
+    /** The files that the recorded work consists of. */
+    Set<Path> files() {
+        Set<Path> files = new HashSet<>(files(shards()));
+        if (point().rejected() > 0) {
+            files.add(folder.resolve(ShardFolder.QUARANTINE));
+        }
+        return files;
+    }
+
+    @Override
+    public void close() throws IOException {
+        sealing.close();
+        file.close();
+    }
+}

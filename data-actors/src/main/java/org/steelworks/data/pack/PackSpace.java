@@ -1,0 +1,80 @@
+package org.steelworks.data.pack;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.data.shard.format.TokenType;
+
+/** Estimates the size of the shards from a sample of the inputs, and compares it with the free disk space. */
+record PackSpace(PackSpec spec, InputFiles inputs, RowEncoder encoder, TokenType type) {
+    /** Even compressed text stays below this. If that many tokens fit, no sample is needed. */
+    private static final int MOST_TOKENS_PER_BYTE = 8;
+
+    private static final int SAMPLES = 8;
+    /** Several times what the readers of compressed files and tables read ahead. */
+    private static final long SAMPLE_BYTES = 4 << 20;
+
+    /**
+     * Warns if the estimate does not fit. A sample can mislead, so only twice the free space is refused.
+     *
+     * @param written bytes of the shards that are finished
+     */
+    Optional<String> check(long free, long written) throws IOException {
+        if (bytesOf((double) inputs.bytes() * MOST_TOKENS_PER_BYTE) - written <= free) {
+            return Optional.empty();
+        }
+        double total = bytesOf(inputs.bytes() * tokensPerByte());
+        if (total - written <= free) {
+            return Optional.empty();
+        }
+        String shortage = String.format(
+                Locale.ROOT,
+                "%s: the shards need about %,.0f MB of disk space, but only %,.0f MB are free; make room or choose another folder with --out",
+                spec.out(),
+                (total - written) / 1e6,
+                free / 1e6);
+        if (total / 2 - written > free) {
+            throw new IOException(shortage);
+        }
+        return Optional.of("warning: " + shortage);
+    }
+
+    private double bytesOf(double tokens) {
+        boolean padded = !encoder.isOriginal() && !(spec.cutsSingleShard() && tokens < spec.shardTokens());
+        return (padded ? Math.ceil(tokens / spec.shardTokens()) * spec.shardTokens() : tokens) * type.bytes();
+    }
+
+    /** The mean over the files that hold evenly spaced bytes of the input. */
+    private double tokensPerByte() throws IOException {
+        double spacing = (double) inputs.bytes() / SAMPLES;
+        double sum = 0;
+        long before = 0;
+        for (InputFiles.Input file : inputs.files()) {
+            long hits = Math.round((before + file.bytes()) / spacing) - Math.round(before / spacing);
+            if (hits > 0) {
+                sum += hits * tokensPerByte(file);
+            }
+            before += file.bytes();
+        }
+        return sum / SAMPLES;
+    }
+
+    private double tokensPerByte(InputFiles.Input file) throws IOException {
+        long tokens = 0;
+        long bytes = 0;
+        try (BatchReader reader =
+                new BatchReader(List.of(file), InputPosition.startOf(0), encoder, spec.parallelism())) {
+            while (bytes < SAMPLE_BYTES && reader.hasNext()) {
+                PackBatch batch = reader.next();
+                bytes = batch.end();
+                for (PackBatch.Row row : batch.rows()) {
+                    if (row instanceof PackBatch.Document document && document.ids() != null) {
+                        tokens += document.ids().length;
+                    }
+                }
+            }
+        }
+        return (double) tokens / bytes;
+    }
+}

@@ -1,0 +1,69 @@
+package org.steelworks.data.pack;
+
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.RawParser;
+import org.steelworks.text.StrictUtf8;
+import org.steelworks.text.tokens.Tokenizer;
+
+/**
+ * Parses and tokenizes records. Thread-safe.
+ *
+ * @param eos the token that ends a document by the corrected rules
+ */
+record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
+
+    boolean isOriginal() {
+        return rules instanceof PackRules.Original;
+    }
+
+    /** @param fromStart whether the records are numbered from the start of their file */
+    List<PackBatch.Row> encode(PackInput input, List<RawLine> records, boolean fromStart) {
+        RawParser parser = input.parser();
+        List<PackBatch.Row> rows = new ArrayList<>(records.size());
+        for (RawLine line : records) {
+            // The parser accepts a byte order mark in line 1, which must be the file's first line.
+            RawLine numbered = fromStart
+                    ? line
+                    : new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.last());
+            rows.add(isOriginal() ? original(line) : corrected(line.number(), input.row(parser, numbered)));
+        }
+        return rows;
+    }
+
+    private PackBatch.Row corrected(long number, PackInput.Row row) {
+        if (row.reject() != null) {
+            return new PackBatch.Rejected(
+                    number, row.reject().reason(), row.reject().excerpt(), false);
+        }
+        int[] text = tokenizer.encode(row.text());
+        int[] ids = Arrays.copyOf(text, text.length + 1);
+        ids[text.length] = eos;
+        return new PackBatch.Document(number, ids);
+    }
+
+    private PackBatch.Row original(RawLine line) {
+        if (!line.problem().isEmpty()) {
+            return new PackBatch.Rejected(
+                    line.number(), "the line is longer than " + PackInput.LONGEST_LINE + " bytes", "", true);
+        }
+        String json;
+        try {
+            json = StrictUtf8.decode(line.bytes());
+        } catch (CharacterCodingException e) {
+            return new PackBatch.Rejected(line.number(), "the line is not valid UTF-8", "", true);
+        }
+        FieldRule.Row row = rules.fields().read(json);
+        if (row instanceof FieldRule.Unusable unusable) {
+            return new PackBatch.Rejected(line.number(), unusable.reason(), json, unusable.stops());
+        }
+        String text = ((FieldRule.Text) row).text();
+        boolean valid = Tokenizer.unpairedSurrogate(text) < 0;
+        return new PackBatch.Document(
+                line.number(), valid ? tokenizer.encode(text + PackRules.Original.DOCUMENT_END) : null);
+    }
+}

@@ -1,0 +1,266 @@
+package org.steelworks.data.pack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.io.Disk;
+import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.shard.FileDigest;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.format.TokenType;
+import org.steelworks.text.tokens.TinyTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
+
+/** An interrupted packing keeps its finished shards, and ends with the files and the report of an undisturbed one. */
+class PackResumeTest {
+    private static final int ROWS = 1500;
+
+    @TempDir
+    private Path folder;
+
+    private Path tokenizer;
+    private Path in;
+    private Path aside;
+    private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
+    private int blocksPerShard = 1000;
+    private final List<String> notices = new ArrayList<>();
+
+    @BeforeEach
+    void createFolders() throws IOException {
+        tokenizer = TinyTokenizer.write(folder.resolve("tok"));
+        in = Files.createDirectories(folder.resolve("in"));
+        aside = folder.resolve("out/.packing");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "jsonl, 0",
+        "jsonl.gz, 0",
+        "json, 0",
+        "csv, 0",
+        "txt, 0",
+        "html, 0",
+        "jsonl, 1",
+        "jsonl, 2",
+        "jsonl.gz, 2"
+    })
+    void shouldResumeAfterEveryShard(String format, int originalProcesses) throws IOException {
+        if (originalProcesses > 0) {
+            rules = new PackRules.Original(SourceSet.SKY, originalProcesses, 170);
+        }
+        write("a", format);
+        write("b", format);
+
+        long shards = interruptAfter(0);
+        while (shards < 7) {
+            notices.clear();
+            long before = shards;
+            shards = interruptAfter(before);
+            assertThat(notices.get(0)).endsWith("after " + before + " finished shards");
+        }
+
+        assertResumes("after " + shards + " finished shards");
+    }
+
+    @Test
+    void shouldNotRepeatFinishedWork() throws IOException {
+        write("a", "jsonl");
+        interruptAfter(3);
+        FileTime written = Files.getLastModifiedTime(aside.resolve("shard_0000000003.bin"));
+        List<PackProgress> seen = new ArrayList<>();
+
+        PackRun.run(spec("out"), seen::add);
+
+        assertThat(seen.get(0).bytesRead()).isGreaterThan(2L * FileTasks.BATCH_BYTES);
+        assertThat(Files.getLastModifiedTime(folder.resolve("out/shard_0000000003.bin")))
+                .isEqualTo(written);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepTheShardsBeforeADamagedFile(boolean repaired) throws IOException {
+        write("a", "jsonl");
+        Path damaged = write("b", "jsonl.gz");
+        Files.write(damaged, Arrays.copyOf(Files.readAllBytes(damaged), (int) Files.size(damaged) * 3 / 4));
+        assertThatThrownBy(() -> PackRun.run(spec("out"), p -> {}, notices::add))
+                .hasMessageContaining("b.jsonl.gz: cannot be read");
+        assertThat(notices).singleElement().asString().contains("finished shards are kept");
+
+        Files.delete(damaged);
+        if (repaired) {
+            write("b", "jsonl.gz");
+        }
+
+        assertResumes("later ones are packed again, because input files were changed, added or removed");
+    }
+
+    @Test
+    void shouldNoticeAnEditThatKeepsSizeAndModificationTime() throws IOException {
+        Path file = write("a", "jsonl");
+        interruptAfter(2);
+        FileTime modified = Files.getLastModifiedTime(file);
+        Files.writeString(file, Files.readString(file).replace("word", "ward"));
+        Files.setLastModifiedTime(file, modified);
+
+        assertResumes("starts again, because input files were changed, added or removed");
+    }
+
+    @Test
+    void shouldNoticeOtherOptions() throws IOException {
+        write("a", "jsonl");
+        interruptAfter(2);
+        blocksPerShard++;
+
+        assertResumes("starts again, because the options, the tokenizer or the release have changed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "shard_0000000001.bin, were changed or removed",
+        "shard_0000000001.sources, were changed or removed",
+        "quarantine.jsonl, were changed or removed",
+        "journal, finished shards"
+    })
+    void shouldRepeatTheWorkOfATruncatedFile(String name, String notice) throws IOException {
+        write("a", "jsonl");
+        interruptAfter(2);
+        byte[] bytes = Files.readAllBytes(aside.resolve(name));
+        Files.write(aside.resolve(name), Arrays.copyOf(bytes, bytes.length / 2));
+
+        assertResumes(notice);
+    }
+
+    @Test
+    void shouldFinishAnInterruptedPublication() throws IOException {
+        write("a", "jsonl");
+        Path obstacle = Files.createDirectories(folder.resolve("out/shard_0000000002.sources"));
+        assertThatThrownBy(() -> PackRun.run(spec("out"), p -> {})).isInstanceOf(IOException.class);
+        assertThat(folder.resolve("out/shard_0000000001.bin")).exists();
+        Files.delete(obstacle);
+
+        assertResumes("after " + ShardIndex.read(aside).shards().size() + " finished shards");
+    }
+
+    @Test
+    void shouldRefuseASecondPackingIntoTheFolder() throws IOException {
+        Files.writeString(in.resolve("a.jsonl"), "{\"text\":\"a\"}");
+
+        PackReport report = PackRun.run(spec("out"), p -> assertThatThrownBy(() -> PackRun.run(spec("out"), q -> {}))
+                .hasMessageContaining("another steel pack"));
+
+        assertThat(report.documents()).isOne();
+    }
+
+    /** The second range starts with a byte order mark, which only the file's first line may have. */
+    @ParameterizedTest
+    @ValueSource(strings = {"\n", "\r", "\r\n"})
+    void shouldNumberLinesAcrossRanges(String end) throws IOException {
+        String marked = "\uFEFF{\"text\":\"" + "a b ".repeat(FileTasks.BATCH_BYTES / 4) + "\"}";
+        Files.writeString(in.resolve("a.jsonl"), String.join(end, marked, marked, "", "{}", "{\"text\":\"b\"}"));
+
+        PackReport report = PackRun.run(spec("out"), p -> {});
+
+        assertThat(report.firstRejects()).extracting(Reject::line).containsExactly(2L, 4L);
+        assertThat(report.documents()).isEqualTo(2);
+        assertThat(report.blankLines()).isOne();
+    }
+
+    /** 10,000 rows of 99 letters and an end token are a million tokens of two bytes. */
+    @Test
+    void shouldWarnOfATightDiskAndRefuseAFarTooSmallOne() throws IOException {
+        Files.writeString(in.resolve("a.jsonl"), ("{\"text\":\"" + "x".repeat(99) + "\"}\n").repeat(10_000));
+        blocksPerShard = 1;
+        try (Tokenizer tiny = Tokenizer.open(tokenizer)) {
+            PackSpace space = new PackSpace(
+                    spec("out"),
+                    InputFiles.find(List.of(in), false),
+                    new RowEncoder(rules, tiny, TinyTokenizer.EOS),
+                    TokenType.UINT16);
+
+            assertThat(space.check(2_100_000, 0)).isEmpty();
+            assertThat(space.check(600_000, 1_500_000)).isEmpty();
+            assertThat(space.check(1_200_000, 0).orElseThrow()).contains("about 2 MB", "only 1 MB");
+            assertThatThrownBy(() -> space.check(900_000, 0)).hasMessageContaining("about 2 MB");
+        }
+    }
+
+    /** Packs until more than this many shards are finished, and returns their number. */
+    private long interruptAfter(long shards) {
+        List<Long> reached = new ArrayList<>();
+        Consumer<PackProgress> interrupt = progress -> {
+            if (progress.shards() > shards) {
+                reached.add(progress.shards());
+                throw new CancellationException();
+            }
+        };
+        assertThatThrownBy(() -> PackRun.run(spec("out"), interrupt, notices::add))
+                .isInstanceOf(CancellationException.class);
+        return reached.get(0);
+    }
+
+    private void assertResumes(String notice) throws IOException {
+        notices.clear();
+        assertThat(PackRun.run(spec("out"), p -> {}, notices::add)).isEqualTo(PackRun.run(spec("whole"), p -> {}));
+        assertThat(notices).singleElement().asString().endsWith(notice);
+        assertThat(contents("out")).isEqualTo(contents("whole"));
+    }
+
+    private PackSpec spec(String out) {
+        return new PackSpec(List.of(in), tokenizer, folder.resolve(out), 65, blocksPerShard, rules, 2);
+    }
+
+    /** About 350 kB. The JSON formats have rejected rows, and blank lines where the rules allow them. */
+    private Path write(String name, String format) throws IOException {
+        List<String> texts = IntStream.range(0, ROWS)
+                .mapToObj(i -> name + i + " word".repeat(i % 90) + ".")
+                .toList();
+        List<String> rows = IntStream.range(0, ROWS)
+                .mapToObj(i -> "{\"" + (i % 97 == 50 ? "other" : "text") + "\":\"" + texts.get(i) + "\"}")
+                .toList();
+        String content =
+                switch (format) {
+                    case "json" -> "[" + String.join(",", rows) + "]";
+                    case "csv" -> texts.stream().collect(Collectors.joining("\n1,", "id,text\n1,", "\n"));
+                    case "txt" -> String.join("\n\n", texts);
+                    case "html" -> "<html><body><p>" + String.join("<p>", texts);
+                    default -> String.join(rules instanceof PackRules.Original ? "\n" : "\n\n", rows);
+                };
+        Path file = in.resolve(name + "." + format);
+        try (OutputStream plain = Files.newOutputStream(file);
+                OutputStream out = format.endsWith(".gz") ? new GZIPOutputStream(plain) : plain) {
+            out.write(content.getBytes(StandardCharsets.UTF_8));
+        }
+        return file;
+    }
+
+    private Map<String, String> contents(String out) throws IOException {
+        Map<String, String> contents = new TreeMap<>();
+        for (Path file : Disk.list(folder.resolve(out))) {
+            contents.put(file.getFileName().toString(), Files.isDirectory(file) ? "" : FileDigest.sha256(file));
+        }
+        return contents;
+    }
+}
