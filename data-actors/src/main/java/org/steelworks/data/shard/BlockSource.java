@@ -47,7 +47,7 @@ public final class BlockSource {
         if (shards.isEmpty()) {
             throw new IllegalArgumentException("the data ledger lists no shard");
         }
-        this.blockLength = shards.get(0).mapped().blockLength();
+        this.blockLength = shards.get(0).shard().blockLength();
     }
 
     /** Tokens of a sample. */
@@ -68,8 +68,8 @@ public final class BlockSource {
     public void read(long sample, int[] into, int offset) throws IOException {
         BlockAddress address = address(sample);
         ShardSet.Member shard = shards.get(address.shard());
-        shard.mapped().checkUnchanged();
-        shard.mapped().read(address.block(), into, offset);
+        shard.shard().checkUnchanged();
+        shard.shard().read(address.block(), into, offset);
         for (int i = 0; i < blockLength && idLimit != ANY_NUMBER; i++) {
             int id = into[offset + i];
             if (id < 0 || id >= idLimit) {

@@ -31,7 +31,7 @@ public final class SampleFinder implements AutoCloseable {
     private final int blockLength;
     private final List<Path> roots;
     private final Map<String, String> names = new HashMap<>();
-    private final Map<Integer, MappedShard> open = new HashMap<>();
+    private final Map<Integer, ShardFile> open = new HashMap<>();
     private Map<String, List<Path>> files;
 
     /**
@@ -64,7 +64,7 @@ public final class SampleFinder implements AutoCloseable {
     public Found find(long sample) throws IOException {
         long block = order.blockOf(sample);
         BlockAddress address = table.locate(block);
-        MappedShard shard = shard(address);
+        ShardFile shard = shard(address);
         return new Found(
                 sample,
                 shard.file(),
@@ -84,11 +84,11 @@ public final class SampleFinder implements AutoCloseable {
         return Optional.of(numbers);
     }
 
-    private MappedShard shard(BlockAddress address) throws IOException {
+    private ShardFile shard(BlockAddress address) throws IOException {
         if (!open.containsKey(address.shard())) {
             open.put(
                     address.shard(),
-                    MappedShard.open(file(entries.get(address.shard()).sha256()), blockLength));
+                    ShardFile.open(file(entries.get(address.shard()).sha256()), blockLength));
         }
         return open.get(address.shard());
     }
@@ -124,6 +124,6 @@ public final class SampleFinder implements AutoCloseable {
 
     @Override
     public void close() {
-        open.values().forEach(MappedShard::close);
+        open.values().forEach(ShardFile::close);
     }
 }

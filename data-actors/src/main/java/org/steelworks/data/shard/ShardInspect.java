@@ -63,7 +63,7 @@ public final class ShardInspect {
      */
     public static Report inspect(Path file, int blockLength, Tokenizer tokenizer, long first, int count)
             throws IOException {
-        try (MappedShard shard = MappedShard.open(file, blockLength)) {
+        try (ShardFile shard = ShardFile.open(file, blockLength)) {
             List<Block> shown = new ArrayList<>();
             for (long block = first; block < Math.min(shard.blocks(), first + count); block++) {
                 int[] ids = new int[blockLength];

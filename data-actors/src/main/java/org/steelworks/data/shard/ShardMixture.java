@@ -99,7 +99,7 @@ public final class ShardMixture implements AutoCloseable {
             for (ShardSet.Member member : sets.get(set).members()) {
                 String name = sets.size() == 1
                         ? member.name()
-                        : member.mapped().file().toString();
+                        : member.shard().file().toString();
                 candidates.add(new AppendRule.Candidate(set, name, member.entry()));
             }
             if (sets.get(set).members().isEmpty()) {

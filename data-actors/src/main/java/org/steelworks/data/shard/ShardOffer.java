@@ -29,7 +29,7 @@ public final class ShardOffer implements AutoCloseable {
         ShardSet shards = ShardSet.open(paths, expectation);
         try {
             for (ShardSet.Member member : shards.members()) {
-                requireApart(sets, member.mapped().file());
+                requireApart(sets, member.shard().file());
             }
             if (shards.members().isEmpty()) {
                 throw new InvalidShard(paths + ": these shards hold nothing but padding; pack text into them");

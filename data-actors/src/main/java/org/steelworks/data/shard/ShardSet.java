@@ -37,7 +37,7 @@ public final class ShardSet implements AutoCloseable {
      * @param name for messages: folder and file
      * @param entry content and samples, as the data ledger keeps them
      */
-    public record Member(String name, ShardEntry entry, MappedShard mapped) {}
+    public record Member(String name, ShardEntry entry, ShardFile shard) {}
 
     private final List<Member> members;
     private final List<String> notes;
@@ -104,10 +104,10 @@ public final class ShardSet implements AutoCloseable {
                     "the shard with content sha256 " + entry.sha256() + " (" + entry.blocks()
                             + " blocks), which the run's data ledger lists, is in none of the files of data.train; put it back");
         }
-        if (member.mapped().blocks() < entry.blocks()) {
+        if (member.shard().blocks() < entry.blocks()) {
             throw new InvalidShard(member.name() + ": the run's data ledger lists it with " + entry.blocks()
-                    + " blocks, but it holds " + member.mapped().blocks() + " of "
-                    + member.mapped().blockLength()
+                    + " blocks, but it holds " + member.shard().blocks() + " of "
+                    + member.shard().blockLength()
                     + " tokens; resume with the sequence length that the run began with");
         }
         return member;
@@ -115,6 +115,6 @@ public final class ShardSet implements AutoCloseable {
 
     @Override
     public void close() {
-        members.forEach(member -> member.mapped().close());
+        members.forEach(member -> member.shard().close());
     }
 }

@@ -29,7 +29,7 @@ final class ShardSetReader {
             indexed(root);
         } else {
             for (Path file : plainFiles(root)) {
-                MappedShard mapped = MappedShard.open(file, expectation.blockLength());
+                ShardFile mapped = ShardFile.open(file, expectation.blockLength());
                 long samples = everyBlock() ? mapped.blocks() : mapped.blocksBeforePadding(expectation.padId());
                 add(mapped, FileDigest.sha256(file), samples);
             }
@@ -46,16 +46,16 @@ final class ShardSetReader {
         }
         Map<ShardSet.Member, String> identity = new HashMap<>();
         for (ShardSet.Member member : members) {
-            identity.put(member, FileDigest.originalIdentity(member.mapped().file()));
+            identity.put(member, FileDigest.originalIdentity(member.shard().file()));
         }
         List<ShardSet.Member> sorted = new ArrayList<>(members);
         sorted.sort(Comparator.comparing((ShardSet.Member member) -> identity.get(member))
-                .thenComparing(member -> member.mapped().file().toString()));
+                .thenComparing(member -> member.shard().file().toString()));
         return sorted;
     }
 
     void close() {
-        members.forEach(member -> member.mapped().close());
+        members.forEach(member -> member.shard().close());
     }
 
     private boolean everyBlock() {
@@ -72,7 +72,7 @@ final class ShardSetReader {
         }
         for (ShardIndex.Shard shard : index.shards()) {
             Path file = folder.resolve(shard.file());
-            MappedShard mapped = MappedShard.open(file, expectation.blockLength());
+            ShardFile mapped = ShardFile.open(file, expectation.blockLength());
             String found = FileDigest.sha256(file);
             if (!found.equals(shard.sha256())) {
                 mapped.close();
@@ -84,7 +84,7 @@ final class ShardSetReader {
         }
     }
 
-    private void add(MappedShard mapped, String sha256, long samples) {
+    private void add(ShardFile mapped, String sha256, long samples) {
         String name = name(mapped.file());
         if (samples == 0) {
             mapped.close();

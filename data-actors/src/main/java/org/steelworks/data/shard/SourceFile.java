@@ -38,7 +38,7 @@ public final class SourceFile {
     }
 
     /** The records that have tokens in a block, in order; empty if the shard has no such file. */
-    public static List<Source> sources(MappedShard shard, long block) throws IOException {
+    public static List<Source> sources(ShardFile shard, long block) throws IOException {
         Path file = of(shard.file());
         if (!Files.isRegularFile(file)) {
             return List.of();
@@ -87,7 +87,7 @@ public final class SourceFile {
     }
 
     /** How often a token occurs in a range of positions. */
-    private static int count(MappedShard shard, int token, long from, long to) {
+    private static int count(ShardFile shard, int token, long from, long to) {
         int[] ids = new int[shard.blockLength()];
         int count = 0;
         for (long at = from; at < to; at++) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.FileDigest;
-import org.steelworks.data.shard.MappedShard;
+import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.SourceFile;
 import org.steelworks.text.tokens.TinyTokenizer;
@@ -361,7 +361,7 @@ class PackRunTest {
         long sourceBytes = 0;
         for (ShardIndex.Shard shard : index.shards()) {
             Path file = folder.resolve("out").resolve(shard.file());
-            try (MappedShard mapped = MappedShard.open(file, block)) {
+            try (ShardFile mapped = ShardFile.open(file, block)) {
                 for (int b = 0; b < mapped.blocks() && token < ofToken.size(); b++, token += block) {
                     List<SourceFile.Source> expected = ofToken.subList(token, Math.min(token + block, ofToken.size()));
                     assertThat(SourceFile.sources(mapped, b))
@@ -398,7 +398,7 @@ class PackRunTest {
     private int[] ids(String out, int block) throws IOException {
         List<Integer> all = new ArrayList<>();
         for (ShardIndex.Shard shard : ShardIndex.read(folder.resolve(out)).shards()) {
-            try (MappedShard mapped = MappedShard.open(folder.resolve(out).resolve(shard.file()), block)) {
+            try (ShardFile mapped = ShardFile.open(folder.resolve(out).resolve(shard.file()), block)) {
                 int[] ids = new int[block];
                 for (long b = 0; b < mapped.blocks(); b++) {
                     mapped.read(b, ids, 0);

@@ -52,7 +52,7 @@ class ShardSetTest {
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactlyInAnyOrder(3L, 2L, 3L);
             List<String> identities = new ArrayList<>();
             for (ShardSet.Member member : set.members()) {
-                identities.add(FileDigest.originalIdentity(member.mapped().file()));
+                identities.add(FileDigest.originalIdentity(member.shard().file()));
             }
             assertThat(identities).isSorted();
         }

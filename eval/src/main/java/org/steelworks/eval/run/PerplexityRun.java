@@ -118,7 +118,7 @@ final class PerplexityRun implements TaskRun {
     private int[] block(long sample) throws InvalidShard {
         Place place = locate(sample);
         int[] ids = new int[index.blockLength()];
-        place.member().mapped().read(place.block(), ids, 0);
+        place.member().shard().read(place.block(), ids, 0);
         for (int i = 0; i < ids.length; i++) {
             if (ids[i] < 0 || ids[i] >= model.spec().vocabSize()) {
                 throw new InvalidShard(place.member().name() + ", block " + place.block() + ", token " + i + ": id "

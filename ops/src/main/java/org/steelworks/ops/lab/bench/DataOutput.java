@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.io.Disk;
-import org.steelworks.data.shard.MappedShard;
+import org.steelworks.data.shard.ShardFile;
 
 /**
  * What a program made of a corpus, a digest for each item in order, so that programs that compute different things are not
@@ -62,7 +62,7 @@ record DataOutput(String of, List<Digest128> items) {
         int filled = 0;
         int[] ids = new int[length];
         for (Path file : Disk.list(folder, one -> one.toString().endsWith(".bin"))) {
-            try (MappedShard shard = MappedShard.open(file, length)) {
+            try (ShardFile shard = ShardFile.open(file, length)) {
                 for (long block = 0; block < shard.blocks(); block++) {
                     shard.read(block, ids, 0);
                     DigestStream digest = new DigestStream();

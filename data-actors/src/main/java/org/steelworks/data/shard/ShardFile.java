@@ -19,7 +19,7 @@ import org.steelworks.data.shard.format.ShardHeader;
  * A shard file mapped into memory, of any size, read block by block. Reads are safe for any thread; {@link #close} only
  * once no reader is left, because reading unmapped memory ends the process.
  */
-public final class MappedShard implements AutoCloseable {
+public final class ShardFile implements AutoCloseable {
     private static final long WINDOW_BYTES = 1L << 30;
 
     private final Path file;
@@ -42,7 +42,7 @@ public final class MappedShard implements AutoCloseable {
         }
     }
 
-    private MappedShard(Path file, FileChannel channel, int blockLength, long windowBytes) throws IOException {
+    private ShardFile(Path file, FileChannel channel, int blockLength, long windowBytes) throws IOException {
         this.file = file;
         this.stamp = Stamp.of(file);
         this.header = readHeader(file, channel);
@@ -66,16 +66,16 @@ public final class MappedShard implements AutoCloseable {
      * @param blockLength tokens of a block
      * @throws InvalidShard when the file is no shard, was cut off, or is no whole number of blocks
      */
-    public static MappedShard open(Path file, int blockLength) throws IOException {
+    public static ShardFile open(Path file, int blockLength) throws IOException {
         return open(file, blockLength, WINDOW_BYTES);
     }
 
-    static MappedShard open(Path file, int blockLength, long windowBytes) throws IOException {
+    static ShardFile open(Path file, int blockLength, long windowBytes) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new InvalidShard(file + ": there is no such file; put the shard back, or pack the text again");
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            return new MappedShard(file, channel, blockLength, windowBytes);
+            return new ShardFile(file, channel, blockLength, windowBytes);
         }
     }
 

@@ -16,7 +16,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
-class MappedShardTest {
+class ShardFileTest {
     @TempDir
     private Path folder;
 
@@ -25,7 +25,7 @@ class MappedShardTest {
         for (TokenType type : new TokenType[] {TokenType.INT32, TokenType.UINT16, TokenType.INT64}) {
             Path file = ShardFiles.counting(folder.resolve(type + ".bin"), type, 1000, 7 * 5);
             for (long window = 1; window < 400; window += 13) {
-                try (MappedShard shard = MappedShard.open(file, 5, window)) {
+                try (ShardFile shard = ShardFile.open(file, 5, window)) {
                     assertThat(shard.blocks()).isEqualTo(7);
                     for (int b = 0; b < 7; b++) {
                         int[] ids = new int[7];
@@ -57,7 +57,7 @@ class MappedShardTest {
             }
         }
         assertThat(header.fileBytes()).isGreaterThan(Integer.MAX_VALUE);
-        try (MappedShard shard = MappedShard.open(file, block)) {
+        try (ShardFile shard = ShardFile.open(file, block)) {
             int[] ids = new int[block];
             for (long probe : probes) {
                 shard.read(probe, ids, 0);
@@ -71,7 +71,7 @@ class MappedShardTest {
     @Test
     void shouldKeepItsBounds() throws IOException {
         Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
-        MappedShard shard = MappedShard.open(file, 5);
+        ShardFile shard = ShardFile.open(file, 5);
         assertThatThrownBy(() -> shard.read(4, new int[5], 0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("a.bin")
@@ -86,7 +86,7 @@ class MappedShardTest {
     @Test
     void shouldRefuseDamagedFiles() throws IOException {
         Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
-        assertThatThrownBy(() -> MappedShard.open(file, 6))
+        assertThatThrownBy(() -> ShardFile.open(file, 6))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("--block 6");
         byte[] bytes = Files.readAllBytes(file);
@@ -94,28 +94,28 @@ class MappedShardTest {
         for (int i = 0; i < 20; i++) {
             int length = random.nextInt(bytes.length);
             Path cut = Files.write(folder.resolve("cut.bin"), java.util.Arrays.copyOf(bytes, length));
-            assertThatThrownBy(() -> MappedShard.open(cut, 5))
+            assertThatThrownBy(() -> ShardFile.open(cut, 5))
                     .as("cut to %d bytes", length)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("cut off");
         }
         Path text = Files.writeString(folder.resolve("text.bin"), "{\"text\": \"not a shard at all\"}\n");
-        assertThatThrownBy(() -> MappedShard.open(text, 5)).hasMessageContaining("does not begin with LITPKDS");
-        assertThatThrownBy(() -> MappedShard.open(folder.resolve("absent.bin"), 5))
+        assertThatThrownBy(() -> ShardFile.open(text, 5)).hasMessageContaining("does not begin with LITPKDS");
+        assertThatThrownBy(() -> ShardFile.open(folder.resolve("absent.bin"), 5))
                 .hasMessageContaining("no such file");
     }
 
     @Test
     void shouldNoticeChangeAndRemoval() throws IOException {
         Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
-        try (MappedShard shard = MappedShard.open(file, 5)) {
+        try (ShardFile shard = ShardFile.open(file, 5)) {
             shard.checkUnchanged();
             Files.setLastModifiedTime(file, java.nio.file.attribute.FileTime.fromMillis(1_000_000));
             assertThatThrownBy(shard::checkUnchanged)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("was changed");
         }
-        try (MappedShard shard = MappedShard.open(file, 5)) {
+        try (ShardFile shard = ShardFile.open(file, 5)) {
             Files.move(
                     ShardFiles.counting(folder.resolve("b.bin"), TokenType.INT32, 0, 20),
                     file,
