@@ -19,7 +19,7 @@ import org.steelworks.core.id.RunId;
  * plane. Methods are for any thread.
  *
  * <p>Delivery: each leaf that a member of the current generation asks for is sent once its stream has a reader and room,
- * nearest step first. A leaf may be lost with its stream, and requests beyond {@link FeedLimits#stepsPerMember} are turned
+ * and reads start with the nearest step. A leaf may be lost with its stream, and requests beyond {@link FeedLimits#stepsPerMember} are turned
  * away, so a worker asks again for what it lacks. Requests of another generation are refused.
  */
 public final class FeedAgent implements AutoCloseable {
@@ -70,7 +70,7 @@ public final class FeedAgent implements AutoCloseable {
     /**
      * Feeds the run no longer.
      *
-     * @return done when nothing of the run is read any more, so that its shards may be closed; failed when too many commands
+     * @return done when nothing of the run is sent any more, so that its shards may be closed; failed when too many commands
      *     wait and the run goes on
      */
     public CompletionStage<Void> stopServing(RunId run) {

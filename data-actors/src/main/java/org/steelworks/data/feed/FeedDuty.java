@@ -24,7 +24,7 @@ import org.steelworks.data.feed.FeedCounters.Counter;
 import org.steelworks.data.shard.BlockSource;
 
 /**
- * What the thread of a {@link FeedAgent} does: takes commands and requests, reads shards, sends blocks. A run whose shard
+ * What the thread of a {@link FeedAgent} does: takes commands and requests, has shards read, sends blocks. A run whose shard
  * cannot be read is left at once. A data plane that is lost, as when this process stood still for long, is opened again;
  * whatever else goes wrong ends the agent and all its runs.
  */
@@ -40,6 +40,7 @@ final class FeedDuty implements Agent, ChunkSink {
 
     private final FeedInbox inbox;
     private final FeedLimits limits;
+    private final LeafReader reader;
     private final FeedCounters counters;
     private final Function<ChunkSink, DataPlane> open;
     private final Map<Long, FeedRun> runs = new HashMap<>();
@@ -54,6 +55,7 @@ final class FeedDuty implements Agent, ChunkSink {
     FeedDuty(Function<ChunkSink, DataPlane> open, FeedInbox inbox, FeedLimits limits, FeedCounters counters) {
         this.inbox = inbox;
         this.limits = limits;
+        this.reader = new LeafReader(limits.readers());
         this.counters = counters;
         this.open = open;
         this.plane = open.apply(this);
@@ -81,8 +83,9 @@ final class FeedDuty implements Agent, ChunkSink {
     private int work() {
         try {
             // the data plane first: it finds out that it is lost before a command is taken
-            return plane.doWork() + takeCommands() + send();
+            return plane.doWork() + takeCommands() + reader.poll() + send();
         } catch (DataPlaneLost lost) {
+            runs.values().forEach(FeedRun::retire);
             plane.close();
             plane = reopened(lost);
             peers = new FeedPeers(plane);
@@ -143,7 +146,7 @@ final class FeedDuty implements Agent, ChunkSink {
         long tag = order.run().tag();
         try {
             plane.cancelOlder(tag, order.generation());
-            FeedRun next = new FeedRun(order, failed, limits, counters, buffers(order, present));
+            FeedRun next = new FeedRun(order, failed, limits, counters, buffers(order, present), reader);
             peers.take(order.members(), order.endpoints());
             runs.put(tag, next);
         } catch (IllegalArgumentException | OutOfMemoryError e) {
@@ -154,6 +157,7 @@ final class FeedDuty implements Agent, ChunkSink {
         }
         plane.accept(tag, order.generation());
         if (present != null) {
+            present.retire();
             peers.giveBack(present.order().members());
         }
         LOG.info("feeding generation {} of run {} to {}", order.generation(), order.run(), order.members());
@@ -179,6 +183,7 @@ final class FeedDuty implements Agent, ChunkSink {
         plane.leave(tag);
         FeedRun left = runs.remove(tag);
         if (left != null) {
+            left.retire();
             peers.giveBack(left.order().members());
         }
     }
@@ -229,6 +234,7 @@ final class FeedDuty implements Agent, ChunkSink {
     @Override
     public void onClose() {
         runs.clear();
+        reader.close();
         inbox.end(end);
         plane.close();
     }

@@ -13,7 +13,7 @@ final class FeedInbox {
     /** @param failed told why the run is not served any more */
     record Serve(FeedOrder order, Consumer<String> failed) implements Command {}
 
-    /** @param done completed once nothing of the run is read any more */
+    /** @param done completed once nothing of the run is sent any more */
     record Stop(RunId run, CompletableFuture<Void> done) implements Command {}
 
     private final int max;

@@ -8,16 +8,16 @@ package org.steelworks.data.feed;
  * @param stepsPerMember whole steps whose leaves one member may be waiting for; below one step a member that asks again
  *     for all it lacks would get the same leaves for ever
  * @param commands commands of other threads that wait for the agent
- * @param leavesPerTurn leaves of a run read in one turn of the agent: bounds how long the data plane waits for the disk
+ * @param readers threads that read shards for all runs; each has at most one file open
  */
-public record FeedLimits(int buffers, long bufferBytes, int stepsPerMember, int commands, int leavesPerTurn) {
+public record FeedLimits(int buffers, long bufferBytes, int stepsPerMember, int commands, int readers) {
     /** 64 MiB a run; workers ask for fewer than 8 steps ahead. */
-    public static final FeedLimits STANDARD = new FeedLimits(64, 64L << 20, 8, 256, 4);
+    public static final FeedLimits STANDARD = new FeedLimits(64, 64L << 20, 8, 256, 32);
 
     public FeedLimits {
-        if (buffers < 1 || bufferBytes < 1 || stepsPerMember < 1 || commands < 1 || leavesPerTurn < 1) {
+        if (buffers < 1 || bufferBytes < 1 || stepsPerMember < 1 || commands < 1 || readers < 1) {
             throw new IllegalArgumentException("feed limits must be at least 1, got " + buffers + ", " + bufferBytes
-                    + ", " + stepsPerMember + ", " + commands + " and " + leavesPerTurn);
+                    + ", " + stepsPerMember + ", " + commands + " and " + readers);
         }
     }
 

@@ -26,6 +26,7 @@ final class FeedMember {
     private final TreeSet<Ask> waiting =
             new TreeSet<>(Comparator.comparingLong(Ask::step).thenComparingInt(Ask::leaf));
     private final Set<Ask> sending = new HashSet<>();
+    private int reading;
     private int room = Integer.MAX_VALUE;
 
     FeedMember(PeerId peer, int maxWaiting) {
@@ -57,9 +58,9 @@ final class FeedMember {
         return waiting.size();
     }
 
-    /** Whether another item may join the {@code queued} ones of the member's stream. */
+    /** Whether another item may join the {@code queued} ones of the member's stream and those that are being read. */
     boolean hasRoom(int queued, int share) {
-        return queued < Math.min(share, room);
+        return queued + reading < Math.min(share, room);
     }
 
     /** The stream took no more than {@code queued} items: no reading from disk for more. */
@@ -70,6 +71,14 @@ final class FeedMember {
     void begin(Ask ask) {
         waiting.remove(ask);
         sending.add(ask);
+    }
+
+    void readStarted() {
+        reading++;
+    }
+
+    void readEnded() {
+        reading--;
     }
 
     /** The stream did not take it. */

@@ -21,18 +21,28 @@ import org.steelworks.data.feed.FeedMember.Ask;
 final class FeedRun {
     private final FeedOrder order;
     private final Consumer<String> failed;
-    private final FeedLimits limits;
+    private final LeafReader reader;
     private final FeedCounters counters;
     private final BlockBuffers buffers;
     private final List<FeedMember> members = new ArrayList<>();
     private final int maxWaiting;
     private final int share;
     private int turn;
+    private IOException failure;
 
-    FeedRun(FeedOrder order, Consumer<String> failed, FeedLimits limits, FeedCounters counters, BlockBuffers buffers) {
+    /** The reading threads look at it too. */
+    private volatile boolean retired;
+
+    FeedRun(
+            FeedOrder order,
+            Consumer<String> failed,
+            FeedLimits limits,
+            FeedCounters counters,
+            BlockBuffers buffers,
+            LeafReader reader) {
         this.order = order;
         this.failed = failed;
-        this.limits = limits;
+        this.reader = reader;
         this.counters = counters;
         this.buffers = buffers;
         this.maxWaiting = limits.waitingPerMember(order.plan().leaves());
@@ -84,28 +94,36 @@ final class FeedRun {
         }
     }
 
+    /** The generation is over. Leaves that are still being read only give their buffers back. */
+    void retire() {
+        retired = true;
+    }
+
     /**
-     * Sends what its members wait for, as far as streams and buffers have room.
+     * Starts to read what its members wait for, as far as streams and buffers have room. Each leaf is sent once it is read.
      *
-     * @return leaves taken by a stream
+     * @return leaves started
      * @throws IOException when a shard cannot be read as it was
      */
     int send(DataPlane plane) throws IOException {
-        int sent = 0;
+        int started = 0;
         int idle = 0;
-        while (sent < limits.leavesPerTurn() && idle < members.size()) {
+        while (failure == null && idle < members.size()) {
             turn = (turn + 1) % members.size();
-            if (sendNext(plane, members.get(turn))) {
-                sent++;
+            if (readNext(plane, members.get(turn))) {
+                started++;
                 idle = 0;
             } else {
                 idle++;
             }
         }
-        return sent;
+        if (failure != null) {
+            throw failure;
+        }
+        return started;
     }
 
-    private boolean sendNext(DataPlane plane, FeedMember member) throws IOException {
+    private boolean readNext(DataPlane plane, FeedMember member) {
         Ask ask = member.next();
         if (ask == null
                 || buffers.free() == 0
@@ -114,47 +132,49 @@ final class FeedRun {
             return false;
         }
         ByteBuffer bytes = buffers.take();
-        read(ask, bytes);
-        counters.add(Counter.READ);
-        return handOver(plane, member, ask, bytes);
+        member.begin(ask);
+        member.readStarted();
+        Consumer<Throwable> done = error -> onRead(plane, member, ask, bytes, error);
+        try {
+            reader.read(order.source(ask.step()), order.samples(ask.step(), ask.leaf()), bytes, () -> !retired, done);
+        } catch (RuntimeException e) {
+            done.accept(e);
+        }
+        return true;
     }
 
-    /** After a failure the run is over, its buffers with it. */
-    private void read(Ask ask, ByteBuffer bytes) throws IOException {
-        try {
-            order.source(ask.step()).read(order.samples(ask.step(), ask.leaf()), bytes);
-            bytes.flip();
-        } catch (RuntimeException e) {
-            throw new IOException(
-                    "the samples of step " + ask.step() + ", leaf " + ask.leaf() + " of run " + order.run()
-                            + " cannot be read (" + e + "); report this with the run's log",
-                    e);
-        } catch (InternalError e) {
-            // What the JVM makes of a mapped page that cannot be read.
-            throw new IOException(
-                    "a shard of run " + order.run() + " was truncated while step " + ask.step() + ", leaf " + ask.leaf()
-                            + " was read, or its disk failed (" + e.getMessage()
-                            + "); restore the original file and resume",
-                    e);
+    private void onRead(DataPlane plane, FeedMember member, Ask ask, ByteBuffer bytes, Throwable error) {
+        member.readEnded();
+        if (error != null && failure == null) {
+            failure = error instanceof IOException known
+                    ? known
+                    : new IOException(
+                            "the samples of step " + ask.step() + ", leaf " + ask.leaf() + " of run " + order.run()
+                                    + " cannot be read (" + error + "); report this with the run's log",
+                            error);
+        }
+        if (retired || failure != null) {
+            buffers.giveBack(bytes);
+        } else {
+            counters.add(Counter.READ);
+            handOver(plane, member, ask, bytes);
         }
     }
 
-    private boolean handOver(DataPlane plane, FeedMember member, Ask ask, ByteBuffer bytes) {
+    private void handOver(DataPlane plane, FeedMember member, Ask ask, ByteBuffer bytes) {
         FrameKey key = FrameKey.block(order.run().tag(), order.generation(), ask.step(), FrameKey.NONE, ask.leaf());
-        member.begin(ask);
         SendResult result = plane.send(member.peer(), key, bytes, 0, bytes.limit(), (sent, outcome) -> {
             buffers.giveBack(bytes);
             member.end(ask);
             counters.add(outcome == SendListener.Outcome.LOGGED ? Counter.LOGGED : Counter.DROPPED);
         });
         if (result == SendResult.SENT) {
-            return true;
+            return;
         }
         buffers.giveBack(bytes);
         member.undo(ask);
         if (result == SendResult.BACK_PRESSURED) {
             member.refusedBeyond(plane.queued(member.peer()));
         }
-        return false;
     }
 }

@@ -17,6 +17,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.HashProgress;
 import org.steelworks.data.shard.ListingRule;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardCopies;
@@ -59,7 +60,7 @@ public final class RunShards implements AutoCloseable {
     }
 
     /**
-     * Opens the shards, reading each of them once. Takes as long as the disk needs.
+     * Opens the shards, and hashes new or changed ones. Takes as long as the disk needs.
      *
      * @param copies where this node has them
      * @throws InvalidShard when shards are missing, changed, damaged, of another block length, or twice the same; the message
@@ -67,11 +68,15 @@ public final class RunShards implements AutoCloseable {
      * @throws IllegalArgumentException when a leaf is too long to be sent
      */
     public static RunShards open(ShardRequest request, ShardCopies copies) throws IOException {
+        return open(request, copies, new HashProgress());
+    }
+
+    static RunShards open(ShardRequest request, ShardCopies copies, HashProgress progress) throws IOException {
         FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
-        ShardMixture files = ShardMixture.open(TRAIN, here(request.sets(), copies), request.expectation());
+        ShardMixture files = ShardMixture.open(TRAIN, here(request.sets(), copies), request.expectation(), progress);
         try {
             for (ShardRequest.Added added : request.added()) {
-                files = files.with(added.set(), ShardSet.open(here(added, copies), request.expectation()));
+                files = files.with(added.set(), ShardSet.open(here(added, copies), request.expectation(), progress));
             }
             requireTellable(files.listed());
             List<String> notes = new ArrayList<>(files.notes());
@@ -82,7 +87,7 @@ public final class RunShards implements AutoCloseable {
                 requireListed(files, request);
                 noteUnlisted(files, request.listed(), notes);
             }
-            return withValidation(request, copies, files, notes);
+            return withValidation(request, copies, files, notes, progress);
         } catch (IOException | RuntimeException e) {
             files.close();
             throw e;
@@ -90,14 +95,15 @@ public final class RunShards implements AutoCloseable {
     }
 
     private static RunShards withValidation(
-            ShardRequest request, ShardCopies copies, ShardMixture files, List<String> notes) throws IOException {
+            ShardRequest request, ShardCopies copies, ShardMixture files, List<String> notes, HashProgress progress)
+            throws IOException {
         ShardRequest.Validation asked = request.validation();
         if (asked == null) {
             ShardListing listing = listing(files, request, copies, null, notes);
             return new RunShards(request, copies, files, null, listing, null);
         }
         ShardMixture validation = ShardMixture.open(
-                VALIDATION, here(asked.sets(), copies), request.expectation(ShardSet.Arrangement.AS_PACKED));
+                VALIDATION, here(asked.sets(), copies), request.expectation(ShardSet.Arrangement.AS_PACKED), progress);
         try {
             requireTellable(both(files.listed(), validation.listed()));
             DataLedger ledger = validation.begin().ledger();

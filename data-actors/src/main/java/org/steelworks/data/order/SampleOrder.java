@@ -1,8 +1,10 @@
 package org.steelworks.data.order;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.ledger.MixtureSchedule;
@@ -23,13 +25,24 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
     long blockOf(long sample);
 
     /**
+     * The samples from {@code first} to before {@code end} that are one of these blocks, in any order. The original order has no inverse,
+     * so it looks at every sample. The others take time proportional to the number of passes.
+     */
+    default LongStream samplesOf(Set<Long> blocks, long first, long end) {
+        return LongStream.range(first, end).filter(sample -> blocks.contains(blockOf(sample)));
+    }
+
+    /**
      * Each pass of each segment in an order of its own, by {@link KeyedPermutation}; sets are drawn by the ledger's
      * {@link MixtureSchedule}. Constant memory.
      */
     static SampleOrder permuted(long seed, DataLedger ledger) {
         return mixed(
                 ledger,
-                set -> new SegmentOrder(set, (n, key, pass, i) -> new KeyedPermutation(n, seed, key, pass).at(i)),
+                set -> new SegmentOrder(
+                        set,
+                        (n, key, pass, i) -> new KeyedPermutation(n, seed, key, pass).at(i),
+                        (n, key, pass, element) -> new KeyedPermutation(n, seed, key, pass).positionOf(element)),
                 ledger.mixture()::at);
     }
 
@@ -38,7 +51,10 @@ public sealed interface SampleOrder permits SegmentOrder, OriginalOrder, Mixture
      * added. Sets are drawn as with {@link #permuted}.
      */
     static SampleOrder sequential(DataLedger ledger) {
-        return mixed(ledger, set -> new SegmentOrder(set, (n, key, pass, i) -> i), ledger.mixture()::at);
+        return mixed(
+                ledger,
+                set -> new SegmentOrder(set, (n, key, pass, i) -> i, (n, key, pass, element) -> element),
+                ledger.mixture()::at);
     }
 
     /**

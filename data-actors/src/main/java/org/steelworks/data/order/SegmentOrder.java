@@ -1,6 +1,9 @@
 package org.steelworks.data.order;
 
 import java.util.List;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.SetLedger;
 
@@ -21,8 +24,11 @@ final class SegmentOrder implements SampleOrder {
     private final long[] blocksBefore;
     private final long[] blocksThrough;
     private final PassOrder passOrder;
+    private final PassOrder inverse;
 
-    SegmentOrder(SetLedger set, PassOrder passOrder) {
+    /** @param inverse gives the position of an element in a pass */
+    SegmentOrder(SetLedger set, PassOrder passOrder, PassOrder inverse) {
+        this.inverse = inverse;
         this.segments = set.segments();
         this.passOrder = passOrder;
         int count = segments.size();
@@ -64,5 +70,44 @@ final class SegmentOrder implements SampleOrder {
         return element < current.carried()
                 ? blockOf(segment - 1, current.firstSample() + element)
                 : blocksBefore[segment] + element - current.carried();
+    }
+
+    @Override
+    public LongStream samplesOf(Set<Long> blocks, long first, long end) {
+        LongStream.Builder found = LongStream.builder();
+        for (int s = 0; s < segments.size(); s++) {
+            long until =
+                    s + 1 < segments.size() ? Math.min(end, segments.get(s + 1).firstSample()) : end;
+            for (long block : blocks) {
+                find(s, block, first, until, found);
+            }
+        }
+        return found.build();
+    }
+
+    /** The inverse of {@link #blockOf(int, long)}, for the samples from {@code first} to before {@code end}. */
+    private void find(int segment, long block, long first, long end, LongConsumer found) {
+        Segment current = segments.get(segment);
+        long start = current.firstSample();
+        long all = blocksThrough[segment];
+        if (block < 0 || block >= all || Math.max(first, start) >= end) {
+            return;
+        }
+        LongConsumer inRange = sample -> {
+            if (sample >= first && sample < end) {
+                found.accept(sample);
+            }
+        };
+        LongConsumer inFirstPass =
+                element -> inRange.accept(start + inverse.elementAt(firstPass[segment], current.key(), 0, element));
+        if (block >= blocksBefore[segment]) {
+            inFirstPass.accept(current.carried() + block - blocksBefore[segment]);
+        } else {
+            find(segment - 1, block, start, start + current.carried(), sample -> inFirstPass.accept(sample - start));
+        }
+        long later = start + firstPass[segment];
+        for (long pass = Math.max(0, (first - later) / all); later + pass * all < end; pass++) {
+            inRange.accept(later + pass * all + inverse.elementAt(all, current.key(), 1 + pass, block));
+        }
     }
 }

@@ -1,10 +1,11 @@
 package org.steelworks.data.shard;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.BlockTable;
 import org.steelworks.core.ledger.DataLedger;
@@ -66,37 +67,44 @@ public final class BlockSource {
      * @throws InvalidShard when the shard was changed or removed meanwhile, or holds ids that the model does not have
      */
     public void read(long sample, int[] into, int offset) throws IOException {
-        BlockAddress address = address(sample);
-        ShardSet.Member shard = shards.get(address.shard());
-        shard.shard().checkUnchanged();
-        shard.shard().read(address.block(), into, offset);
+        System.arraycopy(read(List.of(address(sample))), 0, into, offset, blockLength);
+    }
+
+    /** Where consecutive samples lie. */
+    public List<BlockAddress> addresses(SampleRange samples) {
+        return LongStream.range(samples.first(), samples.end())
+                .mapToObj(this::address)
+                .toList();
+    }
+
+    /** The ids of blocks, one block after another. Each shard is opened once. */
+    public int[] read(List<BlockAddress> blocks) throws IOException {
+        Map<Integer, List<ShardFile.Read>> byShard = new HashMap<>();
+        for (int i = 0; i < blocks.size(); i++) {
+            byShard.computeIfAbsent(blocks.get(i).shard(), shard -> new ArrayList<>())
+                    .add(new ShardFile.Read(blocks.get(i).block(), i * blockLength));
+        }
+        int[] ids = new int[blocks.size() * blockLength];
+        for (Map.Entry<Integer, List<ShardFile.Read>> reads : byShard.entrySet()) {
+            shards.get(reads.getKey()).shard().read(reads.getValue(), ids);
+        }
+        for (int i = 0; i < blocks.size(); i++) {
+            requireKnownIds(blocks.get(i), ids, i * blockLength);
+        }
+        return ids;
+    }
+
+    private void requireKnownIds(BlockAddress address, int[] ids, int offset) throws IOException {
         for (int i = 0; i < blockLength && idLimit != ANY_NUMBER; i++) {
-            int id = into[offset + i];
+            int id = ids[offset + i];
             if (id < 0 || id >= idLimit) {
+                ShardSet.Member shard = shards.get(address.shard());
+                // the cause may be damage that the background check has not reached yet
+                shard.shard().verify(bytes -> {});
                 throw new InvalidShard(shard.name() + ", block " + address.block() + ", token " + i + ": id " + id
                         + " is not below the model's vocab_size " + idLimit
                         + "; train with the vocabulary size of the tokenizer that packed the shards");
             }
-        }
-    }
-
-    /**
-     * Appends the ids of consecutive samples to {@code into} at its position, 32 bits little-endian each.
-     *
-     * @param into needs {@code count · blockLength · 4} bytes
-     */
-    public void read(SampleRange samples, ByteBuffer into) throws IOException {
-        int[] ids = new int[blockLength];
-        ByteOrder given = into.order();
-        into.order(ByteOrder.LITTLE_ENDIAN);
-        try {
-            for (long sample = samples.first(); sample < samples.end(); sample++) {
-                read(sample, ids, 0);
-                into.asIntBuffer().put(ids);
-                into.position(into.position() + blockLength * Integer.BYTES);
-            }
-        } finally {
-            into.order(given);
         }
     }
 }

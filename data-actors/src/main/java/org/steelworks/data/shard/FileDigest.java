@@ -2,11 +2,13 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.function.LongConsumer;
 import org.steelworks.core.digest.Sha256;
 
 /** Digests of whole files, as lower-case hex. */
@@ -20,11 +22,14 @@ public final class FileDigest {
 
     /** SHA-256 of the whole file. */
     public static String sha256(Path file) throws IOException {
-        MessageDigest digest = Sha256.digest();
-        try (InputStream in = Files.newInputStream(file)) {
-            update(digest, in, Long.MAX_VALUE);
+        return sha256(file, bytes -> {});
+    }
+
+    /** @param progress gets the length of each piece that was read */
+    static String sha256(Path file, LongConsumer progress) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            return Sha256.of(channel, progress);
         }
-        return HexFormat.of().formatHex(digest.digest());
     }
 
     /** By what the original loader orders files: MD5 of the file, of its first and last 25 MB where it has 50 MB. */

@@ -5,10 +5,12 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.BlockTable;
@@ -20,10 +22,14 @@ import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * Reads single samples of a run, and opens only the shards that hold them. A shard is checked by its content when it is first used.
+ * Reads single samples of a run, and opens only the shards that hold them. A shard is identified through the {@link DigestCache}.
  * Not thread-safe.
  */
 public final class SampleFinder implements AutoCloseable {
+    /** A search covers this many epochs, and at least {@link #SEARCHED_SAMPLES}. That bounds its result for a tiny corpus. */
+    private static final long SEARCHED_EPOCHS = 1000;
+
+    private static final long SEARCHED_SAMPLES = 1 << 20;
 
     private final BlockTable table;
     private final List<ShardEntry> entries;
@@ -32,6 +38,7 @@ public final class SampleFinder implements AutoCloseable {
     private final List<Path> roots;
     private final Map<String, String> names = new HashMap<>();
     private final Map<Integer, ShardFile> open = new HashMap<>();
+    private final DigestCache digests = DigestCache.ofUser();
     private Map<String, List<Path>> files;
 
     /**
@@ -58,6 +65,15 @@ public final class SampleFinder implements AutoCloseable {
     /** The number of a sample's block among all blocks of the run. */
     public long blockOf(long sample) {
         return order.blockOf(sample);
+    }
+
+    /** The samples from {@code first} to before {@code end} that are one of these blocks, ascending. */
+    public List<Long> samplesOf(Set<Long> blocks, long first, long end) {
+        long reach = Math.max(SEARCHED_SAMPLES, SEARCHED_EPOCHS * table.blocks());
+        return order.samplesOf(blocks, first, Math.min(end, first + reach))
+                .sorted()
+                .boxed()
+                .toList();
     }
 
     /** @throws InvalidShard where its shard is gone or was changed */
@@ -96,8 +112,12 @@ public final class SampleFinder implements AutoCloseable {
     private Path file(String sha256) throws IOException {
         String name = names.get(sha256);
         List<Path> candidates = files().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of());
-        for (Path file : candidates) {
-            if (FileDigest.sha256(file).equals(sha256)) {
+        // many sets have files of the same name, and the wrong ones need not be hashed
+        List<Path> likeliestFirst = candidates.stream()
+                .sorted(Comparator.comparing(file -> !file.endsWith(name)))
+                .toList();
+        for (Path file : likeliestFirst) {
+            if (digests.sha256(file).equals(sha256)) {
                 return file;
             }
         }

@@ -3,86 +3,85 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
-import org.agrona.IoUtil;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.io.Futures;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.data.shard.format.TokenType;
 
 /**
- * A shard file mapped into memory, of any size, read block by block. Reads are safe for any thread; {@link #close} only
- * once no reader is left, because reading unmapped memory ends the process.
+ * A shard file of any size, read block by block with positioned reads. The file is open only during a read, so the number of open files
+ * is at most that of the reading threads. Thread-safe.
  */
 public final class ShardFile implements AutoCloseable {
-    private static final long WINDOW_BYTES = 1L << 30;
-
     private final Path file;
     private final ShardHeader header;
     private final int blockLength;
     private final long blocks;
-    private final long windowBlocks;
-    private final MappedByteBuffer[] windows;
-    private final Stamp stamp;
+
+    /** Null if the shard was opened without hashing it. */
+    private final Identity identity;
+
+    private volatile FileStamp stamp;
+    private volatile ShardDamage damage;
     private volatile boolean closed;
 
-    /** What a file system shows of a file's state. */
-    private record Stamp(long bytes, long modifiedNs, Object key) {
-        static Stamp of(Path file) throws IOException {
-            BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
-            return new Stamp(
-                    now.size(),
-                    now.lastModifiedTime().to(java.util.concurrent.TimeUnit.NANOSECONDS),
-                    String.valueOf(now.fileKey()));
-        }
-    }
+    private record Identity(String sha256, DigestCache cache, Optional<ShardDamage> earlierDamage) {}
 
-    private ShardFile(Path file, FileChannel channel, int blockLength, long windowBytes) throws IOException {
+    /** A block, and the index of the array at which its token ids go. */
+    record Read(long block, int offset) {}
+
+    private ShardFile(Path file, FileStamp stamp, ShardHeader header, int blockLength, Identity identity)
+            throws InvalidShard {
         this.file = file;
-        this.stamp = Stamp.of(file);
-        this.header = readHeader(file, channel);
+        this.stamp = stamp;
+        this.header = header;
         this.blockLength = blockLength;
         this.blocks = header.blocks(blockLength, file.toString());
-        long blockBytes = (long) blockLength * header.type().bytes();
-        this.windowBlocks = Math.max(1, windowBytes / blockBytes);
-        this.windows = new MappedByteBuffer[Math.toIntExact((blocks + windowBlocks - 1) / windowBlocks)];
-        for (int w = 0; w < windows.length; w++) {
-            long first = w * windowBlocks;
-            long count = Math.min(windowBlocks, blocks - first);
-            windows[w] = channel.map(
-                    FileChannel.MapMode.READ_ONLY, ShardHeader.BYTES + first * blockBytes, count * blockBytes);
-            windows[w].order(ByteOrder.LITTLE_ENDIAN);
-        }
+        this.identity = identity;
     }
 
     /**
-     * Opens a shard.
+     * Opens a shard without hashing it.
      *
      * @param blockLength tokens of a block
      * @throws InvalidShard when the file is no shard, was cut off, or is no whole number of blocks
      */
     public static ShardFile open(Path file, int blockLength) throws IOException {
-        return open(file, blockLength, WINDOW_BYTES);
-    }
-
-    static ShardFile open(Path file, int blockLength, long windowBytes) throws IOException {
-        if (!Files.isRegularFile(file)) {
-            throw new InvalidShard(file + ": there is no such file; put the shard back, or pack the text again");
-        }
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            return new ShardFile(file, channel, blockLength, windowBytes);
+        try {
+            return new ShardFile(file, FileStamp.of(file), readHeader(file), blockLength, null);
+        } catch (NoSuchFileException e) {
+            throw missing(file, e);
         }
     }
 
-    private static ShardHeader readHeader(Path file, FileChannel channel) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES);
-        Disk.read(channel, bytes, 0);
-        return ShardHeader.decode(bytes.flip(), channel.size(), file.toString());
+    /** Opens a shard and identifies its content. It reads only what the cache lacks. The caller saves the entry. */
+    static ShardFile open(DigestCache.Entry entry, int blockLength, LongConsumer hashed) throws IOException {
+        Path file = entry.file();
+        TokenType type = TokenType.valueOf(
+                entry.fact("type", () -> open(file, blockLength).header.type().name()));
+        ShardHeader header = new ShardHeader(type, (entry.stamp().bytes() - ShardHeader.BYTES) / type.bytes());
+        Identity identity = new Identity(entry.sha256(hashed), entry.cache(), entry.damage());
+        return new ShardFile(file, entry.stamp(), header, blockLength, identity);
+    }
+
+    static InvalidShard missing(Path file, NoSuchFileException cause) {
+        return new InvalidShard(file + ": there is no such file; put the shard back, or pack the text again", cause);
+    }
+
+    private static ShardHeader readHeader(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES);
+            Disk.read(channel, bytes, 0);
+            return ShardHeader.decode(bytes.flip(), channel.size(), file.toString());
+        }
     }
 
     /** The file. */
@@ -105,62 +104,156 @@ public final class ShardFile implements AutoCloseable {
         return blockLength;
     }
 
+    String sha256() {
+        return identity.sha256();
+    }
+
+    /** What {@link #verify} has found. */
+    public Optional<ShardDamage> damage() {
+        return Optional.ofNullable(damage);
+    }
+
+    /** Damage that any run on this machine found in this shard before it was restored. */
+    public Optional<ShardDamage> earlierDamage() {
+        return identity.earlierDamage().filter(earlier -> earlier.sha256().equals(sha256()));
+    }
+
     /**
      * Copies a block's token ids to {@code into[offset …]}.
      *
      * @param block 0 to {@link #blocks} - 1
+     * @throws InvalidShard when the file was changed, replaced or removed since it was opened
      */
-    public void read(long block, int[] into, int offset) {
-        if (block < 0 || block >= blocks) {
-            throw new IllegalArgumentException(file + ": block " + block + " is not one of its " + blocks);
+    public void read(long block, int[] into, int offset) throws IOException {
+        read(List.of(new Read(block, offset)), into);
+    }
+
+    void read(List<Read> reads, int[] into) throws IOException {
+        unchanged(() -> {
+            try (FileChannel channel = FileChannel.open(file)) {
+                ByteBuffer bytes = blockBuffer();
+                for (Read read : reads) {
+                    read(channel, bytes, read, into);
+                }
+            }
+            return into;
+        });
+    }
+
+    private ByteBuffer blockBuffer() {
+        return ByteBuffer.allocate(blockLength * header.type().bytes()).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private void read(FileChannel channel, ByteBuffer bytes, Read read, int[] into) throws IOException {
+        if (read.block() < 0 || read.block() >= blocks) {
+            throw new IllegalArgumentException(file + ": block " + read.block() + " is not one of its " + blocks);
         }
-        if (closed) {
-            throw new IllegalStateException(file + ": is closed");
+        requireOpen();
+        if (!Disk.read(channel, bytes.clear(), ShardHeader.BYTES + read.block() * bytes.capacity())) {
+            throw new IOException("it ends within block " + read.block());
         }
-        int at = (int) (block % windowBlocks) * blockLength * header.type().bytes();
-        header.type().get(windows[(int) (block / windowBlocks)], at, into, offset, blockLength);
+        header.type().get(bytes, 0, into, read.offset(), blockLength);
     }
 
     /** The number of blocks up to the last one that holds anything but {@code padId}. */
-    public long blocksBeforePadding(int padId) {
-        int[] ids = new int[blockLength];
-        long count = blocks;
-        while (count > 0) {
-            read(count - 1, ids, 0);
-            if (Arrays.stream(ids).anyMatch(id -> id != padId)) {
-                return count;
+    public long blocksBeforePadding(int padId) throws IOException {
+        return unchanged(() -> {
+            try (FileChannel channel = FileChannel.open(file)) {
+                ByteBuffer bytes = blockBuffer();
+                int[] ids = new int[blockLength];
+                for (long count = blocks; count > 0; count--) {
+                    read(channel, bytes, new Read(count - 1, 0), ids);
+                    if (Arrays.stream(ids).anyMatch(id -> id != padId)) {
+                        return count;
+                    }
+                }
+                return 0L;
             }
-            count--;
-        }
-        return 0;
+        });
     }
 
     /**
-     * Compares the file with what it was when it was opened: length, time of change and identity.
+     * Hashes the file again, whatever the cache says.
      *
-     * @throws InvalidShard when it was changed, replaced or removed
+     * @param hashed gets the length of each piece that was read, and may slow the reading down
+     * @throws InvalidShard when the file has changed; if its size and times do not show that, {@link #damage} is set
      */
-    public void checkUnchanged() throws IOException {
-        Stamp now;
-        try {
-            now = Stamp.of(file);
-        } catch (IOException e) {
-            throw new InvalidShard(
-                    file + ": was there when it was opened and is gone now; put the shard back and resume", e);
+    public void verify(LongConsumer hashed) throws IOException {
+        if (damage == null
+                && !sha256().equals(unchanged(() -> FileDigest.sha256(file, hashed.andThen(bytes -> requireOpen()))))) {
+            markDamaged();
         }
-        if (!now.equals(stamp)) {
-            throw new InvalidShard(file + ": was changed while it was in use (" + stamp + " before, " + now
-                    + " now); restore the original file and resume: a run's data must not change");
+        if (damage != null) {
+            throw new InvalidShard(damage.message());
         }
     }
 
-    @Override
-    public void close() {
-        if (!closed) {
-            closed = true;
-            for (MappedByteBuffer window : windows) {
-                IoUtil.unmap(window);
+    private synchronized void markDamaged() throws IOException {
+        if (damage == null) {
+            damage = new ShardDamage(file.toString(), sha256(), System.currentTimeMillis());
+            identity.cache().damaged(file, stamp, damage);
+        }
+    }
+
+    /** Looks at the stamp after the read, so that nothing is returned that a concurrent write has changed. */
+    private <T> T unchanged(Futures.Blocking<T> read) throws IOException {
+        while (true) {
+            FileStamp before = stamp;
+            T result;
+            try {
+                result = read.get();
+            } catch (IOException e) {
+                checkUnchanged();
+                throw new InvalidShard(
+                        file + ": cannot be read (" + e + "); check the file and its disk, then resume", e);
+            }
+            checkUnchanged();
+            if (stamp.equals(before)) {
+                return result;
             }
         }
+    }
+
+    /** @throws InvalidShard when the file was changed, replaced or removed since it was opened */
+    void checkUnchanged() throws IOException {
+        try {
+            if (!FileStamp.of(file).equals(stamp)) {
+                acceptNewStamp();
+            }
+        } catch (NoSuchFileException e) {
+            throw new InvalidShard(
+                    file + ": was there when it was opened and is gone now; put the shard back and resume", e);
+        }
+    }
+
+    /** Only the content tells a chmod from a write whose modification time was set back. */
+    private synchronized void acceptNewStamp() throws IOException {
+        FileStamp now = FileStamp.of(file);
+        if (!now.looksLike(stamp)) {
+            throw changed(stamp + " before; " + now + " now");
+        }
+        if (identity != null
+                && !now.equals(stamp)
+                && !identity.cache().sha256(file).equals(sha256())) {
+            throw changed("it no longer has sha256 " + sha256());
+        }
+        stamp = now;
+    }
+
+    private InvalidShard changed(String how) {
+        return new InvalidShard(file + ": was changed while it was in use (" + how
+                + "); restore the original file and resume: a run's data must not change");
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException(file + ": is closed");
+        }
+    }
+
+    /** Ends a verification in progress, and refuses further reads. */
+    @Override
+    public void close() {
+        closed = true;
     }
 }

@@ -27,22 +27,18 @@ public final class ShardMixture implements AutoCloseable {
     }
 
     /**
-     * Opens the sets, reading each shard once.
+     * Opens the sets, and hashes new or changed shards.
      *
      * @param key of the recipe, for messages
      * @param sources its value; at least one
      * @throws InvalidShard when a shard is missing, changed, damaged, or of another block length; the message names it
      */
-    public static ShardMixture open(String key, List<ShardSource> sources, ShardSet.Expectation expectation)
+    public static ShardMixture open(
+            String key, List<ShardSource> sources, ShardSet.Expectation expectation, HashProgress progress)
             throws IOException {
         List<ShardSet> sets = new ArrayList<>();
-        try {
-            for (ShardSource source : sources) {
-                sets.add(ShardSet.open(List.of(Path.of(source.path())), expectation));
-            }
-        } catch (IOException | RuntimeException e) {
-            sets.forEach(ShardSet::close);
-            throw e;
+        for (ShardSource source : sources) {
+            sets.add(ShardSet.open(List.of(Path.of(source.path())), expectation, progress));
         }
         return new ShardMixture(key, sources, sets);
     }
@@ -97,9 +93,8 @@ public final class ShardMixture implements AutoCloseable {
         List<AppendRule.Candidate> candidates = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             for (ShardSet.Member member : sets.get(set).members()) {
-                String name = sets.size() == 1
-                        ? member.name()
-                        : member.shard().file().toString();
+                String name =
+                        sets.size() == 1 ? member.name() : member.shard().file().toString();
                 candidates.add(new AppendRule.Candidate(set, name, member.entry()));
             }
             if (sets.get(set).members().isEmpty()) {

@@ -10,7 +10,7 @@ import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The shards behind the given files and folders, in order, mapped and identified by content. Reads are safe for any
+ * The shards behind the given files and folders, in order, identified by content. Reads are safe for any
  * thread; {@link #close} once no reader is left.
  */
 public final class ShardSet implements AutoCloseable {
@@ -50,22 +50,22 @@ public final class ShardSet implements AutoCloseable {
     }
 
     /**
-     * Opens shards and reads each of them once to verify its content.
+     * Opens shards, and hashes those that the {@link DigestCache} does not know.
      *
      * @param roots shard files, folders with an index, or folders whose {@code .bin} files lie in them or one level below
      * @throws InvalidShard when a shard is missing, changed, damaged, or of another block length; the message names it
      */
     public static ShardSet open(List<Path> roots, Expectation expectation) throws IOException {
-        ShardSetReader reader = new ShardSetReader(expectation);
-        try {
-            for (Path root : roots) {
-                reader.add(root);
-            }
-            return new ShardSet(reader.arranged(), reader.notes());
-        } catch (IOException | RuntimeException e) {
-            reader.close();
-            throw e;
+        return open(roots, expectation, new HashProgress());
+    }
+
+    /** The same, with a view of the progress. */
+    public static ShardSet open(List<Path> roots, Expectation expectation, HashProgress progress) throws IOException {
+        ShardSetReader reader = new ShardSetReader(expectation, DigestCache.ofUser(), progress);
+        for (Path root : roots) {
+            reader.add(root);
         }
+        return new ShardSet(reader.arranged(), reader.notes());
     }
 
     /** This set with the shards of another behind its own. It owns both: neither is closed by itself. */

@@ -2,67 +2,80 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.data.shard.format.InvalidShard;
 
-/** Finds, opens and verifies the shards of a {@link ShardSet}. */
+/** Finds and identifies the shards of a {@link ShardSet}. Those that the cache does not know are hashed in parallel. */
 final class ShardSetReader {
     private static final String ENDING = ".bin";
 
     private final ShardSet.Expectation expectation;
-    private final List<ShardSet.Member> members = new ArrayList<>();
-    private final List<String> notes = new ArrayList<>();
+    private final DigestCache cache;
+    private final HashProgress progress;
+    private final List<Found> found = new ArrayList<>();
 
-    ShardSetReader(ShardSet.Expectation expectation) {
+    /** @param originalIdentity empty unless shards are arranged by it */
+    private record Found(ShardFile shard, long samples, String originalIdentity) {}
+
+    ShardSetReader(ShardSet.Expectation expectation, DigestCache cache, HashProgress progress) {
         this.expectation = expectation;
+        this.cache = cache;
+        this.progress = progress;
     }
 
     void add(Path root) throws IOException {
-        if (Files.isRegularFile(root.resolve(ShardIndex.FILE))) {
-            indexed(root);
-        } else {
-            for (Path file : plainFiles(root)) {
-                ShardFile mapped = ShardFile.open(file, expectation.blockLength());
-                long samples = everyBlock() ? mapped.blocks() : mapped.blocksBeforePadding(expectation.padId());
-                add(mapped, FileDigest.sha256(file), samples);
-            }
+        boolean hasIndex = Files.isRegularFile(root.resolve(ShardIndex.FILE));
+        List<ShardIndex.Shard> listed = hasIndex ? indexed(root) : List.of();
+        List<Path> files = hasIndex
+                ? listed.stream().map(shard -> root.resolve(shard.file())).toList()
+                : plainFiles(root);
+        List<DigestCache.Entry> entries = ParallelFiles.map(files.size(), i -> entry(files.get(i)));
+        progress.begin(
+                root,
+                entries.stream()
+                        .filter(entry -> !entry.isHashed())
+                        .mapToLong(entry -> entry.stamp().bytes())
+                        .sum());
+        found.addAll(ParallelFiles.map(files.size(), i -> open(entries.get(i), hasIndex ? listed.get(i) : null)));
+    }
+
+    private DigestCache.Entry entry(Path file) throws IOException {
+        try {
+            return cache.entry(file);
+        } catch (NoSuchFileException e) {
+            throw ShardFile.missing(file, e);
         }
     }
 
     List<String> notes() {
-        return notes;
+        return found.stream()
+                .filter(one -> one.samples() == 0)
+                .map(one -> name(one.shard().file()) + " holds nothing but padding and was skipped")
+                .toList();
     }
 
-    List<ShardSet.Member> arranged() throws IOException {
-        if (!everyBlock()) {
-            return members;
+    List<ShardSet.Member> arranged() {
+        Stream<Found> used = found.stream().filter(one -> one.samples() != 0);
+        if (everyBlock()) {
+            used = used.sorted(Comparator.comparing(Found::originalIdentity)
+                    .thenComparing(one -> one.shard().file().toString()));
         }
-        Map<ShardSet.Member, String> identity = new HashMap<>();
-        for (ShardSet.Member member : members) {
-            identity.put(member, FileDigest.originalIdentity(member.shard().file()));
-        }
-        List<ShardSet.Member> sorted = new ArrayList<>(members);
-        sorted.sort(Comparator.comparing((ShardSet.Member member) -> identity.get(member))
-                .thenComparing(member -> member.shard().file().toString()));
-        return sorted;
-    }
-
-    void close() {
-        members.forEach(member -> member.shard().close());
+        return used.map(one -> new ShardSet.Member(
+                        name(one.shard().file()), new ShardEntry(one.shard().sha256(), one.samples()), one.shard()))
+                .toList();
     }
 
     private boolean everyBlock() {
         return expectation.arrangement() == ShardSet.Arrangement.AS_ORIGINAL;
     }
 
-    private void indexed(Path folder) throws IOException {
+    private List<ShardIndex.Shard> indexed(Path folder) throws IOException {
         ShardIndex index = ShardIndex.read(folder);
         if (index.blockLength() != expectation.blockLength()) {
             throw new InvalidShard(folder.resolve(ShardIndex.FILE) + ": these shards are packed in blocks of "
@@ -70,28 +83,32 @@ final class ShardSetReader {
                     + " (data.sequence_length + 1); set data.sequence_length to " + (index.blockLength() - 1)
                     + " or pack again with --block " + expectation.blockLength());
         }
-        for (ShardIndex.Shard shard : index.shards()) {
-            Path file = folder.resolve(shard.file());
-            ShardFile mapped = ShardFile.open(file, expectation.blockLength());
-            String found = FileDigest.sha256(file);
-            if (!found.equals(shard.sha256())) {
-                mapped.close();
-                throw new InvalidShard(file + ": its content has sha256 " + found + ", but the index beside it says "
-                        + shard.sha256() + ": it was changed after packing; copy it again or pack the text again");
-            }
-            long filled = (shard.tokens() + index.blockLength() - 1) / index.blockLength();
-            add(mapped, found, everyBlock() ? mapped.blocks() : filled);
-        }
+        return index.shards();
     }
 
-    private void add(ShardFile mapped, String sha256, long samples) {
-        String name = name(mapped.file());
-        if (samples == 0) {
-            mapped.close();
-            notes.add(name + " holds nothing but padding and was skipped");
-        } else {
-            members.add(new ShardSet.Member(name, new ShardEntry(sha256, samples), mapped));
+    /** @param listed what the index says, or null without an index */
+    private Found open(DigestCache.Entry entry, ShardIndex.Shard listed) throws IOException {
+        ShardFile shard = ShardFile.open(entry, expectation.blockLength(), progress::hashed);
+        if (listed != null && !shard.sha256().equals(listed.sha256())) {
+            throw new InvalidShard(
+                    shard.file() + ": its content has sha256 " + shard.sha256() + ", but the index beside it says "
+                            + listed.sha256() + ": it was changed after packing; copy it again or pack the text again");
         }
+        Found opened = everyBlock()
+                ? new Found(shard, shard.blocks(), entry.fact("md5", () -> FileDigest.originalIdentity(shard.file())))
+                : new Found(shard, filledBlocks(entry, shard, listed), "");
+        entry.save();
+        return opened;
+    }
+
+    private long filledBlocks(DigestCache.Entry entry, ShardFile shard, ShardIndex.Shard listed) throws IOException {
+        int length = expectation.blockLength();
+        if (listed != null) {
+            return (listed.tokens() + length - 1) / length;
+        }
+        int pad = expectation.padId();
+        return Long.parseLong(
+                entry.fact("filled:" + length + ":" + pad, () -> Long.toString(shard.blocksBeforePadding(pad))));
     }
 
     private static List<Path> plainFiles(Path root) throws IOException {
@@ -104,7 +121,7 @@ final class ShardSetReader {
         }
         try (Stream<Path> files = Files.walk(root, 2)) {
             List<Path> shards = files.filter(f -> f.toString().endsWith(ENDING) && Files.isRegularFile(f))
-                    .sorted(Comparator.comparing(f -> root.relativize(f).toString()))
+                    .sorted(Comparator.comparing(Path::toString))
                     .toList();
             if (shards.isEmpty()) {
                 throw new InvalidShard(root + ": holds neither " + ShardIndex.FILE + " nor " + ENDING

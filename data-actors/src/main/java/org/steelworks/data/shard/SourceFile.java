@@ -87,7 +87,7 @@ public final class SourceFile {
     }
 
     /** How often a token occurs in a range of positions. */
-    private static int count(ShardFile shard, int token, long from, long to) {
+    private static int count(ShardFile shard, int token, long from, long to) throws IOException {
         int[] ids = new int[shard.blockLength()];
         int count = 0;
         for (long at = from; at < to; at++) {

@@ -7,11 +7,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.ledger.AppendRule;
 import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.BlockTable;
@@ -42,6 +44,41 @@ class MixtureOrderTest {
         assertThat(samples(order, 0, 15))
                 .as("a b b …: set a has blocks 0 to 4, set b 5 to 7 and begins again after three")
                 .containsExactly(0L, 5L, 6L, 1L, 7L, 5L, 2L, 6L, 7L, 3L, 5L, 6L, 4L, 7L, 5L);
+    }
+
+    @Test
+    void shouldFindTheSameRepeatsAsReadingForwards() {
+        DataLedger ledger = ledger(List.of(3L, 2L), 11, 7);
+        for (long at : new long[] {9, 9, 12, 70, 71}) {
+            ShardEntry added = new ShardEntry(Sha256.of("added " + ledger.segmentCount()), 4);
+            var shards = List.of(new AppendRule.Candidate((int) (at % 3 % 2), "added", added));
+            ledger = ((AppendRule.Accept) AppendRule.decide(ledger, shards, at)).ledger();
+        }
+        for (Function<DataLedger, SampleOrder> kind : exact()) {
+            SampleOrder order = kind.apply(ledger);
+            for (long block = 0; block < ledger.blocks(); block++) {
+                for (long first : new long[] {0, 10, 133}) {
+                    long wanted = block;
+                    assertThat(order.samplesOf(Set.of(block), first, 300)
+                                    .sorted()
+                                    .toArray())
+                            .isEqualTo(LongStream.range(first, 300)
+                                    .filter(sample -> order.blockOf(sample) == wanted)
+                                    .toArray());
+                }
+            }
+        }
+    }
+
+    @Test
+    void shouldFindOneRepeatInEachEpochOfALargeCorpus() {
+        SampleOrder order = SampleOrder.permuted(SEED, ledger(List.of(1L, 1L), 100_000_000, 100_000_000));
+        long block = order.blockOf(5);
+        assertThat(order.samplesOf(Set.of(block), 0, 600_000_000))
+                .hasSize(3)
+                .doesNotHaveDuplicates()
+                .contains(5L)
+                .allMatch(sample -> order.blockOf(sample) == block);
     }
 
     @Test

@@ -69,7 +69,7 @@ class OriginalOrderGoldenTest {
             try (ShardSet set =
                     open(row.path("dataset").textValue(), row.path("block_len").asInt())) {
                 assertThat(set.members())
-                        .extracting(m -> m.mapped().file().getFileName().toString())
+                        .extracting(m -> m.shard().file().getFileName().toString())
                         .containsExactlyElementsOf(texts(row.path("files")));
                 DataLedger ledger = append(DataLedger.empty(), candidates(set), 0);
                 assertThat(ledger.blocks()).isEqualTo(row.path("epoch_len").asLong());

@@ -72,7 +72,7 @@ class PackGoldenTest {
         JsonNode golden = Goldens.json(OPEN + "chat_p1.json");
         for (JsonNode bin : golden.path("bins")) {
             Path file = Goldens.path(OPEN + "chat_p1/" + bin.path("file").textValue());
-            try (ShardFile shard = ShardFile.open(file, 65, 65 * 4 * 3)) {
+            try (ShardFile shard = ShardFile.open(file, 65)) {
                 for (int b = 0; b < bin.path("blocks").size(); b++) {
                     int[] ids = new int[65];
                     shard.read(b, ids, 0);

@@ -21,19 +21,18 @@ class ShardFileTest {
     private Path folder;
 
     @Test
-    void shouldReadEveryBlockThroughWindowsOfAnySize() throws IOException {
+    void shouldReadEveryBlockOfEachType() throws IOException {
         for (TokenType type : new TokenType[] {TokenType.INT32, TokenType.UINT16, TokenType.INT64}) {
             Path file = ShardFiles.counting(folder.resolve(type + ".bin"), type, 1000, 7 * 5);
-            for (long window = 1; window < 400; window += 13) {
-                try (ShardFile shard = ShardFile.open(file, 5, window)) {
-                    assertThat(shard.blocks()).isEqualTo(7);
-                    for (int b = 0; b < 7; b++) {
-                        int[] ids = new int[7];
-                        shard.read(b, ids, 1);
-                        assertThat(ids)
-                                .containsExactly(
-                                        0, 1000 + 5 * b, 1001 + 5 * b, 1002 + 5 * b, 1003 + 5 * b, 1004 + 5 * b, 0);
-                    }
+
+            try (ShardFile shard = ShardFile.open(file, 5)) {
+                assertThat(shard.blocks()).isEqualTo(7);
+                for (int b = 0; b < 7; b++) {
+                    int[] ids = new int[7];
+                    shard.read(b, ids, 1);
+                    assertThat(ids)
+                            .containsExactly(
+                                    0, 1000 + 5 * b, 1001 + 5 * b, 1002 + 5 * b, 1003 + 5 * b, 1004 + 5 * b, 0);
                 }
             }
         }

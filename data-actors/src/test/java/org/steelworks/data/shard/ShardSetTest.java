@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -158,13 +156,8 @@ class ShardSetTest {
             int[] ids = new int[6];
             source.read(4, ids, 1);
             assertThat(ids).containsExactly(0, 104, 105, 106, 107, 0);
-            ByteBuffer bytes = ByteBuffer.allocateDirect(2 * 16 + 3);
-            bytes.position(1);
-            source.read(new SampleRange(2, 2), bytes);
-            assertThat(bytes.position()).isEqualTo(33);
-            bytes.order(ByteOrder.LITTLE_ENDIAN);
-            assertThat(List.of(bytes.getInt(1), bytes.getInt(13), bytes.getInt(17), bytes.getInt(29)))
-                    .containsExactly(8, 11, 100, 103);
+            assertThat(source.read(source.addresses(new SampleRange(2, 4))))
+                    .containsExactly(8, 9, 10, 11, 100, 101, 102, 103, 104, 105, 106, 107, 0, 1, 2, 3);
             assertThatThrownBy(() ->
                             new BlockSource(files, ledger, SampleOrder.sequential(ledger), 104).read(4, new int[4], 0))
                     .isInstanceOf(InvalidShard.class)
@@ -224,7 +217,8 @@ class ShardSetTest {
         return ShardMixture.open(
                 "data.train",
                 List.of(new DataSpec.ShardSource(folder.resolve(folderOfShards).toString(), 1)),
-                BLOCKS_OF_4);
+                BLOCKS_OF_4,
+                new HashProgress());
     }
 
     private static List<ShardEntry> entries(ShardSet set) {

@@ -115,7 +115,7 @@ final class PerplexityRun implements TaskRun {
         throw new IllegalArgumentException("there are " + available + " blocks, no block " + sample);
     }
 
-    private int[] block(long sample) throws InvalidShard {
+    private int[] block(long sample) throws IOException {
         Place place = locate(sample);
         int[] ids = new int[index.blockLength()];
         place.member().shard().read(place.block(), ids, 0);

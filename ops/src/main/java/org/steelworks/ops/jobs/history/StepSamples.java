@@ -31,9 +31,6 @@ import org.steelworks.text.tokens.Tokenizer;
 /** The samples of a run's steps as text. Only reads; blocks on the disk. Not thread-safe. */
 public final class StepSamples implements AutoCloseable {
 
-    /** How far {@link #samplesOf} looks. It takes about a second. */
-    static final int SEARCHED_SAMPLES = 1 << 20;
-
     private final RecordedRun run;
     private final RunSpec spec;
     private final SampleFinder finder;
@@ -164,12 +161,8 @@ public final class StepSamples implements AutoCloseable {
     /** The samples from a step on that are one of these blocks. A block recurs in each epoch. */
     List<Long> samplesOf(Set<Long> blocks, long step) {
         long first = (step - 1) * spec.train().globalBatch();
-        long end = Math.min(
-                first + SEARCHED_SAMPLES, spec.train().steps() * spec.train().globalBatch());
-        return LongStream.range(first, end)
-                .filter(sample -> blocks.contains(finder.blockOf(sample)))
-                .boxed()
-                .toList();
+        return finder.samplesOf(
+                blocks, first, spec.train().steps() * spec.train().globalBatch());
     }
 
     @Override

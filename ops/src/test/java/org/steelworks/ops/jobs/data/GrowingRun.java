@@ -296,7 +296,9 @@ final class GrowingRun implements AutoCloseable {
 
     private Decision decision(RunData of, long step) throws IOException {
         ByteBuffer tokens = ByteBuffer.allocateDirect(batch * BLOCK * Integer.BYTES);
-        of.blocks().read(of.feed().step(step), tokens);
+        for (int id : of.read(of.feed().step(step))) {
+            tokens.putInt(id);
+        }
         tokens.flip();
         Digest128 digest = Digest128.of(tokens);
         List<Integer> blocks = new ArrayList<>();

@@ -1,0 +1,88 @@
+package org.steelworks.data.feed;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.ledger.BlockAddress;
+import org.steelworks.data.plan.SampleRange;
+import org.steelworks.data.shard.BlockSource;
+
+/** Reads leaves on a pool of threads, so that the agent's thread never waits for a disk. Called from the agent's thread only. */
+final class LeafReader implements AutoCloseable {
+    /** Short blocks are read in groups of up to this size, because a task costs more than a read from the page cache. */
+    private static final int TASK_BYTES = 16 << 10;
+
+    /** It starts threads only while the others are busy, and ends idle ones. The runs' buffers bound its queue. */
+    private final ForkJoinPool threads;
+
+    private final Queue<Runnable> finished = new ConcurrentLinkedQueue<>();
+
+    LeafReader(int count) {
+        this.threads = new ForkJoinPool(
+                count,
+                pool -> {
+                    var thread = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool);
+                    thread.setName("feed-read");
+                    return thread;
+                },
+                null,
+                true);
+    }
+
+    /**
+     * Fills a buffer with the token ids of samples, 32 bits little-endian each, and sets its limit.
+     *
+     * @param wanted asked on the reading threads; once it is false, the remaining reads are skipped
+     * @param done called by {@link #poll} with the failure or null, when no thread uses the buffer any more
+     */
+    void read(
+            BlockSource source,
+            SampleRange samples,
+            ByteBuffer into,
+            BooleanSupplier wanted,
+            Consumer<Throwable> done) {
+        // on this thread, because the original order is quick only when it is read forwards
+        List<BlockAddress> addresses = source.addresses(samples);
+        int blockBytes = source.blockLength() * Integer.BYTES;
+        int group = Math.max(1, TASK_BYTES / blockBytes);
+        into.limit(addresses.size() * blockBytes);
+        List<CompletableFuture<?>> tasks = new ArrayList<>();
+        for (int first = 0; first < addresses.size(); first += group) {
+            List<BlockAddress> part = addresses.subList(first, Math.min(first + group, addresses.size()));
+            var ids = into.slice(first * blockBytes, part.size() * blockBytes)
+                    .order(ByteOrder.LITTLE_ENDIAN)
+                    .asIntBuffer();
+            tasks.add(Futures.supply(threads, () -> wanted.getAsBoolean() ? ids.put(source.read(part)) : ids));
+        }
+        Thread agent = Thread.currentThread();
+        var unused = CompletableFuture.allOf(tasks.toArray(CompletableFuture<?>[]::new))
+                .whenComplete((nothing, failure) -> {
+                    finished.add(() -> done.accept(Futures.cause(failure)));
+                    LockSupport.unpark(agent);
+                });
+    }
+
+    /** Reports the leaves that have been read, and returns their number. */
+    int poll() {
+        int count = 0;
+        for (Runnable report = finished.poll(); report != null; report = finished.poll()) {
+            report.run();
+            count++;
+        }
+        return count;
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,137 @@
+package org.steelworks.data.shard;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Futures;
+
+/**
+ * Remembers what was computed from a file's content, for as long as its size, times and inode stay the same. It writes nothing beside
+ * the files. An instance reads the entries of a folder once, so use one instance for one task. Thread-safe.
+ */
+public final class DigestCache {
+    private static final String STAMP = "stamp";
+    private static final String SHA256 = "sha256";
+
+    /** The content has changed under this stamp, so the stamp proves nothing until the digest is this one again. */
+    private static final String EXPECTED = "expected";
+
+    private final Path root;
+    private final Map<Path, DigestLog> logs = new HashMap<>();
+
+    DigestCache(Path root) {
+        this.root = root;
+    }
+
+    /** The cache that all processes of this user on this machine share. */
+    public static DigestCache ofUser() {
+        String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+        String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+        Path caches = cache.isEmpty() ? Path.of(home, ".cache") : Path.of(cache);
+        return new DigestCache(caches.resolve("steelworks/shard-digests"));
+    }
+
+    /** The SHA-256 of a file. Reads the file only if the cache does not have it. */
+    public String sha256(Path file) throws IOException {
+        Entry entry = entry(file);
+        String sha256 = entry.sha256(bytes -> {});
+        entry.save();
+        return sha256;
+    }
+
+    /** Records the SHA-256 of a file that the caller has written. Call it after the last rename or change of its times. */
+    public void record(Path file, String sha256) throws IOException {
+        log(file).put(file, Map.of(STAMP, FileStamp.of(file).key(), SHA256, sha256));
+    }
+
+    /** Records that a file has lost its content without a change of its stamp. */
+    void damaged(Path file, FileStamp stamp, ShardDamage damage) throws IOException {
+        log(file).put(file, Map.of(STAMP, stamp.key(), EXPECTED, damage.sha256(), DigestLog.DAMAGE, damage.id()));
+    }
+
+    Entry entry(Path file) throws IOException {
+        return new Entry(file, FileStamp.of(file), log(file));
+    }
+
+    private synchronized DigestLog log(Path file) throws IOException {
+        Path folder = file.toAbsolutePath().getParent();
+        DigestLog log = logs.get(folder);
+        if (log == null) {
+            log = new DigestLog(root.resolve(Sha256.of(folder.toRealPath().toString())));
+            logs.put(folder, log);
+        }
+        return log;
+    }
+
+    /** What is known about one file in its present state. One thread at a time. */
+    final class Entry {
+        private final Path file;
+        private final FileStamp stamp;
+        private final DigestLog log;
+        private final Map<String, String> facts;
+        private final String damage;
+        private boolean computed;
+        private boolean settled = true;
+
+        private Entry(Path file, FileStamp stamp, DigestLog log) {
+            this.file = file;
+            this.stamp = stamp;
+            this.log = log;
+            Map<String, String> stored = log.get(file);
+            String key = stamp.key();
+            this.facts = new HashMap<>(key.equals(stored.get(STAMP)) ? stored : Map.of(STAMP, key));
+            this.damage = stored.get(DigestLog.DAMAGE);
+            facts.remove(DigestLog.DAMAGE);
+        }
+
+        DigestCache cache() {
+            return DigestCache.this;
+        }
+
+        Path file() {
+            return file;
+        }
+
+        FileStamp stamp() {
+            return stamp;
+        }
+
+        boolean isHashed() {
+            return facts.containsKey(SHA256);
+        }
+
+        /** The last silent damage that was found under this path, even if the file has been restored since. */
+        Optional<ShardDamage> damage() {
+            return Optional.ofNullable(damage).map(id -> ShardDamage.of(file, id));
+        }
+
+        String sha256(LongConsumer progress) throws IOException {
+            return fact(SHA256, () -> FileDigest.sha256(file, progress));
+        }
+
+        /** A stored value, or else the computed one. It may depend only on the key and the file's content. */
+        String fact(String key, Futures.Blocking<String> compute) throws IOException {
+            String value = facts.get(key);
+            if (value == null) {
+                settled &= stamp.isSettled(System.currentTimeMillis());
+                value = compute.get();
+                facts.put(key, value);
+                computed = true;
+            }
+            return value;
+        }
+
+        /** Stores what was computed, unless the file may have changed meanwhile. */
+        void save() throws IOException {
+            String expected = facts.get(EXPECTED);
+            boolean intact = expected == null || expected.equals(facts.get(SHA256));
+            if (computed && settled && intact && FileStamp.of(file).equals(stamp)) {
+                log.put(file, facts);
+            }
+        }
+    }
+}

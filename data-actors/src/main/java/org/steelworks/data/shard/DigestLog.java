@@ -1,0 +1,149 @@
+package org.steelworks.data.shard;
+
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Disk;
+
+/**
+ * The cache file of one folder. Each line has a checksum, a file's name and its facts as {@code key=value}. The last line of a name
+ * counts. Processes append without a lock: a line that is torn or lost only causes a file to be hashed again. Thread-safe.
+ */
+final class DigestLog {
+    /** The one fact that outlives a change of the file. */
+    static final String DAMAGE = "damage";
+
+    private static final Logger LOG = LoggerFactory.getLogger(DigestLog.class);
+    private static final Duration UNUSED = Duration.ofDays(180);
+    private static final int SPARE_LINES = 64;
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+    private static final AtomicBoolean PRUNED = new AtomicBoolean();
+
+    private final Path file;
+    private final Map<String, Map<String, String>> entries = new ConcurrentHashMap<>();
+
+    DigestLog(Path file) {
+        this.file = file;
+        try {
+            if (Files.exists(file)) {
+                load();
+            }
+        } catch (IOException e) {
+            warn(e);
+        }
+    }
+
+    private void load() throws IOException {
+        int lines = 0;
+        for (String line : Files.readString(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {
+            lines++;
+            String[] words = line.split(" ", -1);
+            if (words.length > 2 && words[0].equals(checksum(line.substring(words[0].length() + 1)))) {
+                Map<String, String> facts = new HashMap<>();
+                for (int i = 2; i < words.length; i++) {
+                    int sign = words[i].indexOf('=');
+                    facts.put(words[i].substring(0, Math.max(0, sign)), words[i].substring(sign + 1));
+                }
+                remember(words[1], facts);
+            }
+        }
+        if (lines > 2 * entries.size() + SPARE_LINES) {
+            compact();
+        }
+        Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
+    }
+
+    private void remember(String name, Map<String, String> facts) {
+        String damage = entries.getOrDefault(name, Map.of()).get(DAMAGE);
+        if (damage != null) {
+            facts.putIfAbsent(DAMAGE, damage);
+        }
+        entries.put(name, facts);
+    }
+
+    private void compact() throws IOException {
+        StringBuilder text = new StringBuilder();
+        entries.forEach((name, facts) -> text.append(line(name, facts)));
+        Path next = Files.createTempFile(file.getParent(), "compact", ".tmp");
+        try {
+            Files.writeString(next, text);
+            Disk.sync(next);
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(next);
+        }
+    }
+
+    /** Empty for an unknown file. Do not modify the result. */
+    Map<String, String> get(Path of) {
+        return entries.getOrDefault(name(of), Map.of());
+    }
+
+    /** Keys and values are ASCII without spaces. A cache that cannot be written causes one warning. */
+    synchronized void put(Path of, Map<String, String> facts) {
+        remember(name(of), new HashMap<>(facts));
+        try {
+            if (!Files.exists(file)) {
+                Files.createDirectories(file.getParent());
+                prune();
+            }
+            Files.writeString(file, line(name(of), facts), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            if (facts.containsKey(DAMAGE)) {
+                Disk.sync(file);
+            }
+        } catch (IOException e) {
+            warn(e);
+        }
+    }
+
+    /** Deletes the cache files of folders that nobody has opened for months. */
+    private void prune() throws IOException {
+        if (PRUNED.compareAndSet(false, true)) {
+            long limit = Instant.now().minus(UNUSED).toEpochMilli();
+            for (Path old : Disk.list(file.getParent(), other -> other.toFile().lastModified() < limit)) {
+                Files.deleteIfExists(old);
+            }
+        }
+    }
+
+    private static String name(Path of) {
+        return URLEncoder.encode(of.getFileName().toString(), StandardCharsets.UTF_8);
+    }
+
+    /** It starts with the line break, so that a torn line before it does not spoil it. */
+    private static String line(String name, Map<String, String> facts) {
+        StringBuilder text = new StringBuilder(name);
+        facts.forEach((key, value) -> text.append(' ').append(key).append('=').append(value));
+        return "\n" + checksum(text.toString()) + " " + text;
+    }
+
+    private static String checksum(String text) {
+        CRC32 crc = new CRC32();
+        crc.update(text.getBytes(StandardCharsets.ISO_8859_1));
+        return Long.toHexString(crc.getValue());
+    }
+
+    private void warn(IOException cause) {
+        if (WARNED.compareAndSet(false, true)) {
+            LOG.warn(
+                    "the digest cache {} cannot be used ({}), so shards are hashed at every start: set XDG_CACHE_HOME"
+                            + " to a writable folder",
+                    file.getParent(),
+                    cause.toString());
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package org.steelworks.data.shard;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What the file system says about a file's state. The device is left out, because its number can change with a reboot.
+ *
+ * @param changedNs the inode's change time, which a program cannot set back
+ */
+record FileStamp(long bytes, long modifiedNs, long changedNs, long inode) {
+    /** Linux takes file times from a clock that ticks at least every 10 ms. */
+    private static final long TICK_MS = 20;
+
+    /** The same for file systems that store whole seconds. */
+    private static final long COARSE_TICK_MS = 2000;
+
+    /** @throws NoSuchFileException unless the path leads to a regular file */
+    static FileStamp of(Path file) throws IOException {
+        Map<String, Object> now = Files.readAttributes(file, "unix:isRegularFile,size,lastModifiedTime,ctime,ino");
+        if (!(Boolean) now.get("isRegularFile")) {
+            throw new NoSuchFileException(file.toString());
+        }
+        return new FileStamp(
+                (Long) now.get("size"),
+                ((FileTime) now.get("lastModifiedTime")).to(TimeUnit.NANOSECONDS),
+                ((FileTime) now.get("ctime")).to(TimeUnit.NANOSECONDS),
+                (Long) now.get("ino"));
+    }
+
+    /** Whether a write from now on would change the stamp. A write within the same clock tick would not. */
+    boolean isSettled(long nowMs) {
+        long tickMs = changedNs % 1_000_000_000L == 0 ? COARSE_TICK_MS : TICK_MS;
+        return Math.abs(nowMs - changedNs / 1_000_000) > tickMs;
+    }
+
+    /** Whether at most the change time differs, as it does after chmod or a new hard link. */
+    boolean looksLike(FileStamp other) {
+        return bytes == other.bytes && modifiedNs == other.modifiedNs && inode == other.inode;
+    }
+
+    String key() {
+        return bytes + ":" + modifiedNs + ":" + changedNs + ":" + inode;
+    }
+
+    @Override
+    public String toString() {
+        return bytes + " bytes, modified " + Instant.ofEpochSecond(0, modifiedNs) + ", inode " + inode;
+    }
+}

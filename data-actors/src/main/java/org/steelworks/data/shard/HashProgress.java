@@ -1,0 +1,47 @@
+package org.steelworks.data.shard;
+
+import java.nio.file.Path;
+import java.util.concurrent.CancellationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** How far the hashing of new or changed shards has come. Thread-safe. */
+public final class HashProgress {
+    private static final Logger LOG = LoggerFactory.getLogger(HashProgress.class);
+    private static final long LOG_EVERY_NS = 30_000_000_000L;
+
+    /** @param path the folder or file that is being hashed */
+    public record State(String path, long bytes, long totalBytes) {}
+
+    private State state = new State("", 0, 0);
+    private long loggedNs = System.nanoTime();
+    private boolean cancelled;
+
+    public synchronized State state() {
+        return state;
+    }
+
+    /** Ends the hashing with a {@link CancellationException}. The digests of finished shards stay in the cache. */
+    public synchronized void cancel() {
+        cancelled = true;
+    }
+
+    synchronized void begin(Path path, long totalBytes) {
+        state = new State(path.toString(), 0, totalBytes);
+    }
+
+    synchronized void hashed(long bytes) {
+        if (cancelled) {
+            throw new CancellationException("the hashing of " + state.path() + " was cancelled");
+        }
+        state = new State(state.path(), state.bytes() + bytes, state.totalBytes());
+        if (System.nanoTime() - loggedNs >= LOG_EVERY_NS) {
+            loggedNs = System.nanoTime();
+            LOG.info(
+                    "hashing the shards in {}: {} of {} MiB",
+                    state.path(),
+                    state.bytes() >> 20,
+                    state.totalBytes() >> 20);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package org.steelworks.data.shard;
+
+import java.nio.file.Path;
+
+/**
+ * A shard's content changed while its size, times and inode stayed the same. Nobody knows since when it was read that way.
+ *
+ * @param file its path on the node that found the damage
+ * @param sha256 of the right content
+ * @param foundMs by that node's clock; it only tells one incident from another
+ */
+public record ShardDamage(String file, String sha256, long foundMs) {
+    static ShardDamage of(Path file, String id) {
+        int at = id.indexOf('@');
+        return new ShardDamage(file.toString(), id.substring(0, at), Long.parseLong(id.substring(at + 1)));
+    }
+
+    /** Identifies the incident. */
+    public String id() {
+        return sha256 + "@" + foundMs;
+    }
+
+    public String message() {
+        return file + " is damaged: its content no longer has sha256 " + sha256
+                + ", although its size and times are unchanged. Check the disk, restore the original file and resume";
+    }
+}
