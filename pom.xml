@@ -45,6 +45,7 @@
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <parquet.version>1.15.2</parquet.version>
+    <aws.version>2.55.10</aws.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <junit.version>5.12.2</junit.version>
@@ -140,6 +141,20 @@
       <dependency><groupId>org.apache.poi</groupId><artifactId>poi</artifactId><version>5.5.1</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.8</version></dependency>
 
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><version>${aws.version}</version></dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
+        <exclusions>
+          <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws.version}</version>
+        <exclusions>
+          <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
@@ -212,6 +227,7 @@
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
               <MKL_NUM_THREADS>1</MKL_NUM_THREADS>
               <MALLOC_ARENA_MAX>1</MALLOC_ARENA_MAX>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
               <DJL_OFFLINE>true</DJL_OFFLINE>
               <HF_HUB_OFFLINE>${steel.test.offline}</HF_HUB_OFFLINE>
               <OPT_OUT_TRACKING>true</OPT_OUT_TRACKING>

@@ -23,6 +23,8 @@ jobs:
       - uses: actions/setup-node@v7
         with: {node-version: 22}
       - run: git config --global --add safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - run: ./steel test --long
       - if: failure()
         uses: actions/upload-artifact@v7

@@ -15,12 +15,13 @@ import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Disk;
 
 /** The certificate authorities that downloads trust: those of a PEM bundle that the environment names, or else Java's. */
-final class TrustedCertificates {
+public final class TrustedCertificates {
     private TrustedCertificates() {}
 
     static SSLSocketFactory sockets(HubSettings settings) throws HubException {
@@ -32,10 +33,9 @@ final class TrustedCertificates {
         }
         Path bundle = Path.of(settings.first(variable.get()).orElseThrow());
         try {
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(store(bundle));
+
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
+            context.init(null, in(bundle), null);
             return context.getSocketFactory();
         } catch (IOException | GeneralSecurityException e) {
             throw new HubException(
@@ -43,6 +43,13 @@ final class TrustedCertificates {
                     variable.get() + " names " + bundle + ", which is not a readable file of PEM certificates",
                     "correct the variable or unset it");
         }
+    }
+
+    /** Trusts only the authorities of a bundle. */
+    public static TrustManager[] in(Path bundle) throws IOException, GeneralSecurityException {
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(store(bundle));
+        return trust.getTrustManagers();
     }
 
     /** @param bundle a file, or a folder in the form that {@code c_rehash} leaves */
