@@ -204,6 +204,8 @@ public enum ReasonCode {
 
     // Preprocessing jobs
     PREPARE_STARTS("the job splits its inputs into units"),
+    PREPARE_SCANNING("the job has examined {0} input files"),
+    PREPARE_PUBLISHING("the job is searching for duplicates and writing its result"),
     PREPARE_PLANNED("the job processes {0:input} with {1} and writes to {2}"),
     PREPARE_RULES_CHANGED(
             "the unfinished job in {0} starts again, because this release reads and cleans by changed rules"),

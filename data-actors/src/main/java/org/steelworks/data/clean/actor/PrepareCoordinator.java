@@ -8,17 +8,16 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.FailureText;
@@ -29,7 +28,6 @@ import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.ProgressListener;
 import org.steelworks.data.clean.flow.ProgressListener.NodeNews;
 import org.steelworks.data.clean.flow.ProgressListener.What;
-import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitLedger;
@@ -89,6 +87,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             UnitLedger ledger,
             String owner,
             UnitPlaces places,
+            PrepareSteps steps,
             ProgressListener listener,
             BiConsumer<PrepareReport, Throwable> end) {}
 
@@ -369,13 +368,11 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void publish() {
         publishing = true;
-        Publication publication = new Publication(
-                work.plan(), work.folder(), work.store(), work.ledger().done());
-        Executor blocking = getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+        Map<Integer, UnitTally> tallies = work.ledger().done();
         CompletableFuture<PrepareReport> published = CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        PrepareReport report = publication.publish();
+                        PrepareReport report = work.steps().publish(work.plan(), work.folder(), work.store(), tallies);
                         work.folder().remove();
                         return report;
                     } catch (IOException e) {
@@ -386,7 +383,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                                 e);
                     }
                 },
-                blocking);
+                step -> Daemons.start("prepare-publish", step));
         getContext()
                 .pipeToSelf(
                         published,

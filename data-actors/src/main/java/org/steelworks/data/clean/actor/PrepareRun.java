@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,6 +19,7 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.OutputInUse;
 import org.steelworks.data.clean.flow.PrepareFailure;
@@ -27,7 +27,6 @@ import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
-import org.steelworks.data.clean.flow.ReportFile;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.UnitFolder;
@@ -49,7 +48,10 @@ public final class PrepareRun {
 
     private final Runnable close;
 
-    private PrepareRun(Runnable close) {
+    private final PrepareSteps steps;
+
+    private PrepareRun(PrepareSteps steps, Runnable close) {
+        this.steps = steps;
         this.close = close;
     }
 
@@ -70,7 +72,7 @@ public final class PrepareRun {
             UnitStore store,
             LongSupplier nanoClock) {
         ExecutorService cleaning = CleaningThreads.start(spec.parallelism());
-        PrepareRun run = new PrepareRun(cleaning::shutdown);
+        PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, cleaning::shutdown);
         run.start(spec, system, listener, store, new UnitPlaces.OwnProcess(cleaning, nanoClock));
         return run;
     }
@@ -83,16 +85,16 @@ public final class PrepareRun {
      * @param listener told on a thread of the actor system
      */
     public static PrepareRun onDataNodes(
-            PrepareSpec spec, RecipeText recipe, ActorSystem<?> system, ProgressListener listener) {
-        PrepareRun run = new PrepareRun(() -> {});
+            PrepareSpec spec, RecipeText recipe, PrepareSteps steps, ActorSystem<?> system, ProgressListener listener) {
+        PrepareRun run = new PrepareRun(steps, () -> {});
         run.start(spec, system, listener, new DurableStore(), new UnitPlaces.DataNodes(recipe));
         return run;
     }
 
     private void start(
             PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlaces places) {
-        Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
-        blocking.execute(() -> begin(spec, system, listener, store, places));
+        // a step may wait for a child process, and must not occupy a dispatcher meanwhile
+        Daemons.start("prepare-begin", () -> begin(spec, system, listener, store, places));
     }
 
     /** The report when the result is published, or a {@link PrepareFailure}. */
@@ -113,7 +115,7 @@ public final class PrepareRun {
             PrepareSpec spec, ActorSystem<?> system, ProgressListener listener, UnitStore store, UnitPlaces places) {
         FileChannel lock = null;
         try {
-            PreparePlan plan = PreparePlan.of(spec);
+            PreparePlan plan = steps.plan(spec);
             lock = lock(spec.out());
             UnitFolder folder = UnitFolder.of(spec.out(), plan.digest());
             List<UnitFolder> others = folder.others();
@@ -142,6 +144,7 @@ public final class PrepareRun {
                             ledger,
                             owner,
                             places,
+                            steps,
                             listener,
                             (done, failure) -> end(held, done, failure)),
                     system);
@@ -162,16 +165,16 @@ public final class PrepareRun {
     }
 
     /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */
-    private static Optional<PrepareReport> complete(PreparePlan plan, ProgressListener listener) throws IOException {
+    private Optional<PrepareReport> complete(PreparePlan plan, ProgressListener listener) throws IOException {
         Path out = plan.spec().out();
         for (String digest : plan.earlierDigests()) {
-            Optional<PrepareReport> earlier = ReportFile.complete(out, digest);
+            Optional<PrepareReport> earlier = steps.complete(out, digest);
             if (earlier.isPresent()) {
                 listener.earlierWork(ReasonCode.PREPARE_RESULT_KEPT.of(out));
                 return earlier;
             }
         }
-        return ReportFile.complete(out, plan.digest());
+        return steps.complete(out, plan.digest());
     }
 
     private void spawn(PrepareCoordinator.Work work, ActorSystem<?> system) {

@@ -1,14 +1,11 @@
 package org.steelworks.data.clean.actor;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
@@ -29,7 +26,6 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.flow.FailureText;
 import org.steelworks.data.clean.flow.PrepareFlow;
-import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.read.unit.DurableStore;
 
 /**
@@ -46,6 +42,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     /** One is read and written while the other is cleaned. */
     private static final int FEWEST = 2;
 
+    private static final int KEPT_RECIPES = 4;
     private static final Duration LOOK_ROUND = Duration.ofMinutes(1);
 
     /** To a host. */
@@ -70,18 +67,29 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         private final Do order;
         private PrepareFlow flow;
         private UnitReport end;
+        private volatile boolean abandoned;
 
         Held(Do order) {
             this.order = order;
         }
+
+        void abandon() {
+            abandoned = true;
+            if (flow != null) {
+                flow.abort();
+            }
+        }
     }
 
     private final int threads;
+    /** Null if units run in this process. */
+    private final UnitProcesses processes;
+
     private final LongSupplier nanoClock;
     private final ExecutorService cleaning;
     private final Executor blocking;
     private final ActorRef<UnitReport> reports;
-    private final HostRecipes recipes = new HostRecipes();
+    private final HostRecipes recipes = new HostRecipes(KEPT_RECIPES);
     private final Map<String, Held> held = new HashMap<>();
     /** Attempts that hold memory and threads, those given up included until they have ended. */
     private final Set<String> working = new HashSet<>();
@@ -94,8 +102,13 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
      * @param threads that run operators; streams run on the blocking dispatcher
      */
     public static Behavior<Command> create(int threads) {
-        return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new UnitHost(context, timers, threads, System::nanoTime)));
+        return create(threads, null);
+    }
+
+    /** A host that opens no input or model file itself, unless {@code processes} is null. */
+    public static Behavior<Command> create(int threads, UnitProcesses processes) {
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> new UnitHost(context, timers, threads, processes, System::nanoTime)));
     }
 
     /**
@@ -116,9 +129,14 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     }
 
     private UnitHost(
-            ActorContext<Command> context, TimerScheduler<Command> timers, int threads, LongSupplier nanoClock) {
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            int threads,
+            UnitProcesses processes,
+            LongSupplier nanoClock) {
         super(context);
         this.threads = threads;
+        this.processes = processes;
         this.nanoClock = nanoClock;
         this.cleaning = CleaningThreads.start(threads);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
@@ -149,7 +167,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
             }
             return this;
         }
-        if (working.size() >= Math.max(FEWEST, threads)) {
+        if (working.size() >= Math.max(FEWEST, processes == null ? threads : Math.min(threads, processes.parallel()))) {
             order.replyTo()
                     .tell(new UnitReport.Returned(
                             attempt, UnitReport.Why.BUSY, "it has " + working.size() + " units in progress"));
@@ -158,32 +176,34 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         held.put(attempt, new Held(order));
         working.add(attempt);
         getContext().watchWith(order.replyTo(), new AskerGone(attempt));
+        if (processes != null) {
+            startInChild(held.get(attempt));
+            return this;
+        }
         getContext()
                 .pipeToSelf(
-                        CompletableFuture.supplyAsync(() -> check(order.order()), blocking),
-                        (checked, failure) ->
-                                failure == null ? checked : new Checked(attempt, null, FailureText.of(failure)));
+                        CompletableFuture.supplyAsync(() -> recipes.check(order.order()), blocking),
+                        (checked, failure) -> failure == null
+                                ? new Checked(attempt, checked.recipe(), checked.obstacle())
+                                : new Checked(attempt, null, FailureText.of(failure)));
         return this;
     }
 
-    private Checked check(UnitOrder order) {
-        try {
-            Optional<String> obstacle = SharedFiles.obstacle(order);
-            if (obstacle.isPresent()) {
-                return new Checked(order.attempt(), null, obstacle.get());
-            }
-            OperatorRecipeReader.RecipeFile recipe = recipes.of(order.rules().recipe());
-            return recipe.digest().equals(order.rules().recipeDigest())
-                    ? new Checked(order.attempt(), recipe.recipe(), null)
-                    : new Checked(
-                            order.attempt(),
-                            null,
-                            "model files of the recipe "
-                                    + order.rules().recipe().file()
-                                    + " differ on that node; all data nodes need the same models at the same path");
-        } catch (IOException e) {
-            throw new CompletionException(e);
-        }
+    private void startInChild(Held attempt) {
+        UnitOrder order = attempt.order.order();
+        String name = order.attempt();
+        // processes cannot share a thread pool, so each unit gets its share when it starts
+        int share = (threads + working.size() - 1) / working.size();
+        getContext()
+                .pipeToSelf(
+                        processes.start(
+                                new UnitWork(order, share),
+                                bytes -> reports.tell(new UnitReport.Read(name, bytes)),
+                                () -> attempt.abandoned),
+                        (result, failure) -> new Told(
+                                failure == null
+                                        ? result.report(name)
+                                        : new UnitReport.Failed(name, FailureText.of(failure))));
     }
 
     private Behavior<Command> onChecked(Checked checked) {
@@ -236,9 +256,9 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
     private Behavior<Command> onAskerGone(AskerGone gone) {
         Held attempt = held.remove(gone.attempt());
-        if (attempt != null && attempt.flow != null && attempt.end == null) {
+        if (attempt != null && attempt.end == null) {
             getContext().getLog().info("attempt {} is abandoned: its coordinator is gone", gone.attempt());
-            attempt.flow.abort();
+            attempt.abandon();
         }
         return this;
     }
@@ -252,7 +272,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
-        held.values().stream().filter(attempt -> attempt.flow != null).forEach(attempt -> attempt.flow.abort());
+        held.values().forEach(Held::abandon);
         cleaning.shutdown();
         return this;
     }

@@ -7,6 +7,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DatasetFolder;
@@ -31,12 +32,12 @@ record InputScan(List<InputFile> files, List<String> notes) {
     private static final int NAMED = 3;
 
     /** @param longest longest record read, in bytes */
-    static InputScan of(List<InputSet> sets, ReadingRules rules, int longest) {
+    static InputScan of(List<InputSet> sets, ReadingRules rules, int longest, Consumer<Path> opening) {
         List<InputFile> files = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             int before = files.size();
-            Scan scan = new Scan(set, sets.get(set), rules, longest, files, new PassedOver(), new ReadAs());
+            Scan scan = new Scan(set, sets.get(set), rules, longest, files, new PassedOver(), new ReadAs(), opening);
             sets.get(set).paths().forEach(scan::root);
             if (files.size() == before) {
                 throw nothingIn(sets.get(set), rules, scan.passedOver.told());
@@ -65,10 +66,13 @@ record InputScan(List<InputFile> files, List<String> notes) {
             int longest,
             List<InputFile> files,
             PassedOver passedOver,
-            ReadAs readAs) {
+            ReadAs readAs,
+            Consumer<Path> opening) {
         void root(Path root) {
+            opening.accept(root);
             try {
                 for (Path path : paths(root)) {
+                    opening.accept(path);
                     try {
                         file(root, path);
                     } catch (FormatScan.NotRead e) {

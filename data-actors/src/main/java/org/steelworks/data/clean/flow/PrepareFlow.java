@@ -2,6 +2,7 @@ package org.steelworks.data.clean.flow;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -77,12 +78,12 @@ public final class PrepareFlow {
 
     private Source<CleanedBatch, ?> stream(Unit unit, BatchCleaner cleaner) {
         return Source.unfoldResource(
-                        () -> UnitReader.open(
+                        () -> guarded(() -> UnitReader.open(
                                 plan.spec(),
                                 unit,
                                 plan.set(unit).textField(),
-                                plan.set(unit).longestDocument()),
-                        UnitReader::next,
+                                plan.set(unit).longestDocument())),
+                        reader -> guarded(reader::next),
                         UnitReader::close)
                 .mapAsync(
                         // one more than are cleaned at a time: a thread that is done has its next batch at once
@@ -90,6 +91,15 @@ public final class PrepareFlow {
                         batch -> CompletableFuture.supplyAsync(() -> cleaner.clean(batch), cleaning))
                 .takeWhile(batch -> !batch.aborted(), true)
                 .via(aborted.flow());
+    }
+
+    /** Pekko exits the JVM if a stream overflows its stack, so the error becomes a failure of the unit. */
+    private static <T> T guarded(Callable<T> reading) throws Exception {
+        try {
+            return reading.call();
+        } catch (StackOverflowError e) {
+            throw new UnitFailure(e);
+        }
     }
 
     private UnitOutput open(Unit unit, String attempt, TraceSample sample) {

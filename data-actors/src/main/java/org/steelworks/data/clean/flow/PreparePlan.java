@@ -1,11 +1,15 @@
 package org.steelworks.data.clean.flow;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.steelworks.data.clean.Operator;
+import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.data.read.unit.Unit;
@@ -27,7 +31,12 @@ public record PreparePlan(
 
     /** Looks at the inputs; throws {@link PrepareFailure} where they cannot be used. */
     public static PreparePlan of(PrepareSpec spec) {
-        InputScan scan = InputScan.of(spec.sets(), spec.rules(), spec.longestLine());
+        return of(spec, path -> {});
+    }
+
+    /** @param opening receives each folder or file before it is read */
+    public static PreparePlan of(PrepareSpec spec, Consumer<Path> opening) {
+        InputScan scan = InputScan.of(spec.sets(), spec.rules(), spec.longestLine(), opening);
         List<Unit> units = UnitPlan.of(scan.files(), spec.unitBytes(), spec.rules() == ReadingRules.COMPAT);
         if (units.isEmpty()) {
             throw new PrepareFailure("all input files of "
@@ -38,6 +47,34 @@ public record PreparePlan(
                 .mapToObj(version -> digest(version, spec, scan.files()))
                 .toList();
         return new PreparePlan(spec, units, digest(OUTPUT_VERSION, spec, scan.files()), earlier, scan.notes());
+    }
+
+    /** The same plan with these operators in every set. Names, digests and model files stay. */
+    public PreparePlan withOperators(List<Operator> operators) {
+        List<InputSet> sets = spec.sets().stream()
+                .map(set -> new InputSet(
+                        set.name(),
+                        set.paths(),
+                        set.format(),
+                        set.textField(),
+                        set.texts(),
+                        new OperatorRecipe(
+                                set.recipe().name(), operators, set.recipe().models()),
+                        set.recipeDigest()))
+                .toList();
+        PrepareSpec changed = new PrepareSpec(
+                sets,
+                spec.out(),
+                spec.rules(),
+                spec.traceDocuments(),
+                spec.parallelism(),
+                spec.unitBytes(),
+                spec.longestLine());
+        return new PreparePlan(changed, units, digest, earlierDigests, notes);
+    }
+
+    public PreparePlan withUnits(List<Unit> others) {
+        return new PreparePlan(spec, others, digest, earlierDigests, notes);
     }
 
     /** Bytes of all units. */

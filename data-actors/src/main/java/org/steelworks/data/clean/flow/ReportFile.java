@@ -28,6 +28,11 @@ public final class ReportFile {
 
     private ReportFile() {}
 
+    /** The path of the report in an output folder. */
+    public static Path in(Path out) {
+        return out.resolve(NAME);
+    }
+
     /** The report in {@code out} if it is of that plan and all files are there with the lengths it names. */
     public static Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
         Optional<PrepareReport> found = read(out);

@@ -8,6 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.data.clean.ModelFile;
@@ -36,10 +37,11 @@ final class ReadModel implements ModelFile {
      * nobody can set back.
      */
     static final class Stamp {
-        private final Map<String, Object> attributes;
+        /** As text, so that a stamp can be copied between processes. */
+        private final String attributes;
 
         private Stamp(Map<String, Object> attributes) {
-            this.attributes = attributes;
+            this.attributes = new TreeMap<>(attributes).toString();
         }
 
         /** Of a file as it is now. */

@@ -114,7 +114,7 @@ class DataNodesActorTest {
     }
 
     private PrepareRun onNodes(String out) {
-        return PrepareRun.onDataNodes(spec(out), RECIPE, kit.system(), listener);
+        return PrepareRun.onDataNodes(spec(out), RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener);
     }
 
     private Map<String, String> result(String out) throws IOException {

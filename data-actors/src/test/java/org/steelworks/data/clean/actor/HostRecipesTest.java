@@ -23,7 +23,7 @@ class HostRecipesTest {
         RecipeText text = new RecipeText(
                 folder.resolve("r.yaml").toString(),
                 "process:\n  - language_id_score_filter: {fasttext_model: own.bin}\n");
-        HostRecipes recipes = new HostRecipes();
+        HostRecipes recipes = new HostRecipes(4);
 
         RecipeFile first = recipes.of(text);
         assertThat(recipes.of(text)).isSameAs(first);

@@ -16,7 +16,9 @@ public interface ChildTask<R> {
         /** Work of any length for an accepted job. */
         JOB,
         /** The conversion of a model for a download. */
-        EXPORT
+        EXPORT,
+        /** One unit of a {@code prepare} job. */
+        UNIT
     }
 
     Kind kind();

@@ -57,6 +57,11 @@ public final class ChildTasks {
             public void activity(String activity) {}
 
             @Override
+            public void part(Object value) {
+                listener.part(value);
+            }
+
+            @Override
             public void report(Reason progress) {
                 requireWanted(task, listener);
                 listener.progress(progress);

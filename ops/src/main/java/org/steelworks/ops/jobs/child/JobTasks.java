@@ -1,7 +1,9 @@
 package org.steelworks.ops.jobs.child;
 
+import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.steelworks.core.job.RunRequest;
@@ -15,6 +17,7 @@ public final class JobTasks implements TaskListener {
     private final ActorRef<RunUpdate> scheduler;
     private Reason reported = Reason.NONE;
     private volatile boolean cancelled;
+    private volatile Consumer<Object> parts = part -> {};
 
     public JobTasks(ActorSystem<?> node, RunRequest job) {
         this.tasks = ChildTasks.of(node);
@@ -23,6 +26,22 @@ public final class JobTasks implements TaskListener {
 
     public <R> CompletableFuture<R> start(ChildTask<R> task) {
         return tasks.start(task, this).whenComplete((result, failure) -> progress(Reason.NONE));
+    }
+
+    /** Blocks until the task has ended, and passes its parts to the receiver. Only one such task may run at a time. */
+    public <R> R run(ChildTask<R> task, Consumer<Object> receiver) throws IOException {
+        parts = receiver;
+        try {
+            return tasks.run(task, this);
+        } finally {
+            parts = part -> {};
+            progress(Reason.NONE);
+        }
+    }
+
+    @Override
+    public void part(Object value) {
+        parts.accept(value);
     }
 
     /** Cancels the current task and all later ones. */

@@ -14,6 +14,9 @@ public interface TaskListener {
 
     default void progress(Reason progress) {}
 
+    /** Receives the values of {@link TaskProgress#part}, in order. */
+    default void part(Object value) {}
+
     /** Polled while the task waits or runs. */
     default boolean cancelled() {
         return false;

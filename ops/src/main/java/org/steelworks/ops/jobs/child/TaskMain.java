@@ -109,6 +109,11 @@ public final class TaskMain implements TaskProgress {
     }
 
     @Override
+    public void part(Object value) {
+        send(new TaskMessage.Part(value));
+    }
+
+    @Override
     public void note(String sentence) {
         send(new TaskMessage.Note(sentence));
     }

@@ -8,6 +8,8 @@ sealed interface TaskMessage {
 
     record Progress(Reason reason) implements TaskMessage {}
 
+    record Part(Object value) implements TaskMessage {}
+
     record Note(String sentence) implements TaskMessage {}
 
     record Result(Object value) implements TaskMessage {}

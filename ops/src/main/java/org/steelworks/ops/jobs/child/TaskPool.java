@@ -50,7 +50,7 @@ final class TaskPool {
         try {
             awaitTurn(task, listener);
             listener.started();
-            TaskProcess process = take();
+            TaskProcess process = take(task.kind());
             try {
                 return new TaskSession<>(process.run(task, listener), this, process);
             } catch (IOException | RuntimeException e) {
@@ -90,14 +90,14 @@ final class TaskPool {
         notifyAll();
     }
 
-    private synchronized TaskProcess take() throws IOException {
+    private synchronized TaskProcess take(ChildTask.Kind kind) throws IOException {
         for (Idle next = idle.poll(); next != null; next = idle.poll()) {
             if (next.timer().complete(null) && next.process().isReusable()) {
                 return next.process();
             }
             next.process().kill();
         }
-        return new TaskProcess(limits);
+        return new TaskProcess(limits, kind);
     }
 
     private synchronized boolean keep(TaskProcess process) {

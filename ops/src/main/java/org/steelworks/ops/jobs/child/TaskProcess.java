@@ -30,9 +30,12 @@ final class TaskProcess {
     private static final int HEAP_EXHAUSTED = 3;
     /** A process that has grown beyond this exits after its task, to free the memory. */
     private static final int REUSABLE_MB = 512;
+    /** Operators allocate on many threads, which all pause for each collection. */
+    private static final int UNIT_YOUNG_MB = 128;
 
     private final ChildProcess child;
     private final TaskSettings limits;
+    private final long reusableMb;
     private final TaskCodec codec = new TaskCodec();
     private final BlockingQueue<TaskMessage> messages = new ArrayBlockingQueue<>(16);
     private volatile boolean killed;
@@ -41,8 +44,11 @@ final class TaskProcess {
 
     private boolean busy;
 
-    TaskProcess(TaskSettings limits) throws IOException {
+    TaskProcess(TaskSettings limits, ChildTask.Kind kind) throws IOException {
         this.limits = limits;
+        boolean units = kind == ChildTask.Kind.UNIT;
+        // the next unit needs the same models, however large they are
+        this.reusableMb = units ? limits.memoryMb() * 3 / 4 : Math.min(REUSABLE_MB, limits.memoryMb() / 2);
         List<String> flags = new ArrayList<>(List.of(
                 "-Xms32m",
                 "-Xss" + STACK_MB + "m",
@@ -52,6 +58,10 @@ final class TaskProcess {
                 "-Dsteel.log.level=WARN"));
         for (String name : List.of("java.io.tmpdir", "user.home", "file.encoding")) {
             flags.add("-D" + name + "=" + System.getProperty(name));
+        }
+        if (units) {
+            long youngMb = Math.min(UNIT_YOUNG_MB, limits.memoryMb() / 16);
+            flags.addAll(List.of("-Xmn" + youngMb + "m", "-Xms" + 2 * youngMb + "m"));
         }
         int heapMb = (int) Math.min(Integer.MAX_VALUE, limits.memoryMb());
         child = ChildProcess.start(
@@ -142,6 +152,8 @@ final class TaskProcess {
                 activity = next.text();
             } else if (message instanceof TaskMessage.Progress progress) {
                 listener.progress(progress.reason());
+            } else if (message instanceof TaskMessage.Part part) {
+                listener.part(part.value());
             } else if (message instanceof TaskMessage.Note note) {
                 LOG.info("{}", note.sentence());
             }
@@ -192,7 +204,7 @@ final class TaskProcess {
         return !busy
                 && !warned
                 && child.isAlive()
-                && usedMb() < Math.min(REUSABLE_MB, limits.memoryMb() / 2)
+                && usedMb() < reusableMb
                 && !proc("maps").contains("libtorch");
     }
 

@@ -11,6 +11,9 @@ public interface TaskProgress {
     /** Reports how far the task is. Throws a {@code CancellationException} if the task has to stop. */
     void report(Reason progress);
 
+    /** Sends a value to {@link TaskListener#part} ahead of the result. */
+    void part(Object value);
+
     /** Writes a sentence to the node's log. */
     default void note(String sentence) {
         LoggerFactory.getLogger(TaskProgress.class).info("{}", sentence);

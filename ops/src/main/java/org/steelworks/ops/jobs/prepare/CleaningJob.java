@@ -1,18 +1,13 @@
 package org.steelworks.ops.jobs.prepare;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -20,24 +15,23 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.data.clean.actor.PrepareRun;
 import org.steelworks.data.clean.flow.DroppedText;
 import org.steelworks.data.clean.flow.FailureText;
 import org.steelworks.data.clean.flow.OutputInUse;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
-import org.steelworks.data.read.format.RawFormat;
-import org.steelworks.data.read.record.TextField;
-import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.ops.jobs.child.JobTasks;
 import org.steelworks.ops.jobs.files.CleaningEvents;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
@@ -48,8 +42,6 @@ import org.steelworks.ops.jobs.files.RunNews;
  * few seconds. What is done lies in the output folder, so a job that is launched again goes on.
  */
 public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
-    /** Jobs that wait in a journal, or are half done, mean paragraphs. */
-    private static final TextFiles PARAGRAPHS = new TextFiles(TextFiles.Document.PARAGRAPH, null);
 
     private static final Duration LOOK = Duration.ofMillis(500);
     private static final Duration TRY_AGAIN = Duration.ofSeconds(5);
@@ -60,8 +52,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
 
     private record Asked(RunCommand command) implements Message {}
 
-    private record Planned(org.steelworks.data.clean.flow.PrepareSpec spec, CleaningRecipe recipe, Throwable failure)
-            implements Message {}
+    private record Planned(ChildSteps steps, Throwable failure) implements Message {}
 
     private record Look() implements Message {}
 
@@ -76,6 +67,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     private final RunRequest request;
     private final TimerScheduler<Message> timers;
     private final Clock clock;
+    private final JobTasks tasks;
     private final CleaningEvents events;
     private final Consumer<RunNews> news;
     private final CleaningPace pace = new CleaningPace();
@@ -125,6 +117,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         this.request = request;
         this.timers = timers;
         this.clock = clock;
+        this.tasks = new JobTasks(context.getSystem(), request);
         this.events = events;
         this.news = new RunLog(request.dir(), clock).andThen(events).andThen(watcher);
         timers.startTimerWithFixedDelay(new Look(), LOOK);
@@ -133,42 +126,12 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     }
 
     private void plan() {
-        Executor blocking = getContext().getSystem().dispatchers().lookup(DispatcherSelector.blocking());
-        getContext()
-                .pipeToSelf(
-                        CompletableFuture.supplyAsync(this::read, blocking),
-                        (planned, failure) -> failure == null ? planned : new Planned(null, null, failure));
+        getContext().pipeToSelf(Futures.supply(work -> Daemons.start("prepare-plan", work), this::read), Planned::new);
     }
 
-    private Planned read() {
-        PrepareSpec wanted = request.recipe().spec().prepare();
-        try {
-            Files.writeString(request.dir().resolve(RECIPE), request.recipe().resolvedYaml());
-            CleaningRecipe recipe = CleaningRecipe.of(wanted.operators()).without(wanted.skippedOperators());
-            if (recipe.text().yaml().length() > RecipeReader.MAX_BYTES) {
-                throw new IOException("recipe " + wanted.operators() + " is longer than " + RecipeReader.MAX_BYTES
-                        + " characters, too long for a message between nodes: put long lists into files of their own");
-            }
-            Path out = wanted.out() == null ? request.dir() : Path.of(wanted.out());
-            return new Planned(
-                    org.steelworks.data.clean.flow.PrepareSpec.of(
-                                    InputNames.sets(
-                                            wanted.inputs().stream()
-                                                    .map(Path::of)
-                                                    .toList(),
-                                            RawFormat.AUTO,
-                                            TextField.TEXT,
-                                            PARAGRAPHS.unless(wanted.document(), wanted.encoding()),
-                                            recipe),
-                                    out.toAbsolutePath().normalize(),
-                                    1)
-                            .withTraceOf(org.steelworks.data.clean.flow.PrepareSpec.documents(
-                                    wanted.trace(), wanted.traceSample())),
-                    recipe,
-                    null);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e.getMessage(), e);
-        }
+    private ChildSteps read() throws IOException {
+        Files.writeString(request.dir().resolve(RECIPE), request.recipe().resolvedYaml());
+        return ChildSteps.of(tasks, request.recipe().spec().prepare(), request.dir());
     }
 
     @Override
@@ -189,7 +152,8 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         if (RunCommand.isEnd(asked.command())) {
             stopAsked = true;
             if (run == null) {
-                // what is being read ends with this actor
+                // planning writes no output, so the job need not wait for its end
+                tasks.cancel();
                 stopped();
             } else {
                 stopRun();
@@ -209,6 +173,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
     }
 
     private void stopRun() {
+        tasks.cancel();
         if (run != null) {
             run.stop();
         }
@@ -222,31 +187,30 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
             failed(planned.failure());
             return this;
         }
+        ChildSteps steps = planned.steps();
+        PrepareSpec spec = steps.planned().spec();
         say(
                 "planned",
                 "",
                 ReasonCode.PREPARE_PLANNED.of(
-                        planned.spec().sets().size(),
-                        planned.recipe().operators().name(),
-                        planned.spec().out()));
+                        spec.sets().size(), spec.sets().get(0).recipe().name(), spec.out()));
         ActorRef<Message> self = getContext().getSelf();
-        run = PrepareRun.onDataNodes(
-                planned.spec(), planned.recipe().text(), getContext().getSystem(), new ProgressListener() {
-                    @Override
-                    public void progress(PrepareProgress progress) {
-                        newest.set(progress);
-                    }
+        run = PrepareRun.onDataNodes(spec, steps.recipe(), steps, getContext().getSystem(), new ProgressListener() {
+            @Override
+            public void progress(PrepareProgress progress) {
+                newest.set(progress);
+            }
 
-                    @Override
-                    public void earlierWork(Reason reason) {
-                        self.tell(new EarlierWork(reason));
-                    }
+            @Override
+            public void earlierWork(Reason reason) {
+                self.tell(new EarlierWork(reason));
+            }
 
-                    @Override
-                    public void node(NodeNews what) {
-                        self.tell(new Happened(what));
-                    }
-                });
+            @Override
+            public void node(NodeNews what) {
+                self.tell(new Happened(what));
+            }
+        });
         getContext().pipeToSelf(run.report(), Ended::new);
         return this;
     }

@@ -52,6 +52,11 @@ public final class LocalPrepare implements AutoCloseable {
         return this;
     }
 
+    /** Waits until the actor system has started. */
+    ActorSystem<Void> system() {
+        return system.join();
+    }
+
     private static ActorSystem<Void> newSystem() {
         ClassLoader modules = LocalModules.of(LocalPrepare.class.getClassLoader());
         return ActorSystem.create(

@@ -23,6 +23,7 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.data.clean.actor.UnitHost;
+import org.steelworks.data.clean.actor.UnitProcesses;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.node.metrics.Meters;
@@ -97,7 +98,7 @@ public final class JoinedNode implements AutoCloseable {
             context.spawn(
                     NodeGuardian.reader(config, settings, clock, post), "node-reader", DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
-                context.spawn(unitHost(config, health), "unit-host");
+                context.spawn(unitHost(config, health, null), "unit-host");
                 context.spawn(feed.host(config, settings, health), "feed-host", ActorHealth.props());
             }
             if (settings.roles().contains("gpu")) {
@@ -145,10 +146,10 @@ public final class JoinedNode implements AutoCloseable {
         return JoinRefusals.reason(settings.name());
     }
 
-    /** What does units of cleanings on a node with the role {@code data}. */
-    static Behavior<Void> unitHost(Config config, ActorHealth health) {
+    /** What does units of cleanings on a node with the role {@code data}; in its own process if {@code processes} is null. */
+    static Behavior<Void> unitHost(Config config, ActorHealth health, UnitProcesses processes) {
         return UnitHost.kept(
-                health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config))),
+                health.watched(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
                 ActorHealth.props());
     }
 

@@ -22,12 +22,14 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskSettings;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.files.Copies;
 import org.steelworks.ops.jobs.files.RunFiles;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.prepare.ChildUnits;
 import org.steelworks.ops.jobs.standby.CatchUp;
 import org.steelworks.ops.jobs.standby.JobsFolderHost;
 import org.steelworks.ops.jobs.standby.Standby;
@@ -160,7 +162,7 @@ record NodeGuardian(
                                 HubLookups.before(scheduling, HubSettings.ofProcess(), HubLookups.ANSWER_WITHIN))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
         if (settings.roles().contains("data")) {
-            context.spawn(JoinedNode.unitHost(config, health), "unit-host");
+            context.spawn(JoinedNode.unitHost(config, health, ChildUnits.of(TaskSettings.from(config))), "unit-host");
         }
         if (options.slots() > 0) {
             context.spawn(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.data.clean.actor.UnitHost;
+import org.steelworks.ops.jobs.child.TaskSettings;
 import org.steelworks.ops.jobs.files.RunNews;
 
 @Timeout(120)
@@ -48,7 +50,7 @@ class CleaningJobActorTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create();
+        kit = ActorTestKit.create(ConfigFactory.parseString("steel.tasks.unit.memory = 256MiB"));
         scheduler = kit.createTestProbe(RunUpdate.class);
         Files.writeString(
                 temp.resolve("short.yaml"),
@@ -91,6 +93,7 @@ class CleaningJobActorTest {
     private <T extends RunUpdate> T await(Class<T> kind) {
         RunUpdate update = scheduler.receiveMessage(WAIT);
         while (!kind.isInstance(update)) {
+            assertThat(update).isNotInstanceOfAny(RunUpdate.Failed.class, RunUpdate.Finished.class);
             update = scheduler.receiveMessage(WAIT);
         }
         return kind.cast(update);
@@ -147,6 +150,31 @@ class CleaningJobActorTest {
 
         assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(2);
         assertThat(types()).containsOnlyOnce("text_dropped");
+    }
+
+    @Test
+    void shouldFailOnlyTheJobWhoseFileExhaustsAChildsMemory() throws IOException {
+        // 30 MB of text is within the limit of a line, but its JSON tree takes more than 700 MB
+        Path large = Files.writeString(
+                temp.resolve("large.jsonl"),
+                "{\"text\": \"long enough\"}\n".repeat(1000) + "{\"text\": [" + "{},".repeat(10_000_000) + "{}]}\n");
+        kit.spawn(
+                UnitHost.create(
+                        2,
+                        ChildUnits.of(TaskSettings.from(kit.system().settings().config()))),
+                DispatcherSelector.blocking());
+        ActorRef<RunCommand> first = launch("{in: [large.jsonl], recipe: short.yaml}", false, 1);
+
+        assertThat(await(RunUpdate.Failed.class).reason())
+                .contains("cleaning " + large, "memory limit of 256 MiB", "steel.tasks.unit.memory");
+        kit.stop(first, WAIT);
+
+        Files.writeString(temp.resolve("unique.yaml"), "process:\n  - document_deduplicator:\n");
+        Files.writeString(temp.resolve("twice.jsonl"), "{\"text\": \"the same\"}\n".repeat(2));
+        launch("{in: [twice.jsonl], recipe: unique.yaml}", false, 2);
+        await(RunUpdate.Finished.class);
+
+        assertThat(temp.resolve("job/twice.jsonl")).content().isEqualTo("{\"text\": \"the same\"}\n");
     }
 
     @ParameterizedTest

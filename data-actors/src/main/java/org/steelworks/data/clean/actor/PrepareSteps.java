@@ -1,0 +1,35 @@
+package org.steelworks.data.clean.actor;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.data.clean.flow.PreparePlan;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.flow.Publication;
+import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitStore;
+import org.steelworks.data.read.unit.UnitTally;
+
+/** The steps before and after a run's units that read users' files. They block. By default they run in this process. */
+public interface PrepareSteps {
+    PrepareSteps IN_PROCESS = new PrepareSteps() {};
+
+    /** See {@link PreparePlan#of}. */
+    default PreparePlan plan(PrepareSpec spec) {
+        return PreparePlan.of(spec);
+    }
+
+    /** See {@link ReportFile#complete}. */
+    default Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
+        return ReportFile.complete(out, planDigest);
+    }
+
+    /** See {@link Publication#publish}. */
+    default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, Map<Integer, UnitTally> tallies)
+            throws IOException {
+        return new Publication(plan, folder, store, tallies).publish();
+    }
+}

@@ -1,0 +1,66 @@
+package org.steelworks.data.clean.actor;
+
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.steelworks.data.clean.flow.PrepareFlow;
+import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.data.read.unit.UnitTally;
+
+/** One attempt at a unit, in a form that can be copied to a child process. */
+public final class UnitWork {
+    /** A child keeps one recipe between units, so that the models of other jobs do not count against its memory limit. */
+    private static final HostRecipes RECIPES = new HostRecipes(1);
+
+    private final UnitOrder order;
+    private final int threads;
+
+    /** Either the tally of the finished unit, or the reason why this node cannot do it. The other is null. */
+    public record Result(UnitTally tally, String obstacle) {
+        UnitReport report(String attempt) {
+            return obstacle == null
+                    ? new UnitReport.Done(attempt, tally)
+                    : new UnitReport.Returned(attempt, UnitReport.Why.UNFIT, obstacle);
+        }
+    }
+
+    UnitWork(UnitOrder order, int threads) {
+        this.order = order;
+        this.threads = threads;
+    }
+
+    /** The path of the input file. */
+    public String file() {
+        return order.piece().path();
+    }
+
+    /**
+     * Blocks until the unit's files are in place.
+     *
+     * @param bytesRead receives the total so far
+     */
+    public Result run(ActorSystem<?> system, LongConsumer bytesRead) {
+        HostRecipes.Check check = RECIPES.check(order);
+        if (check.obstacle() != null) {
+            return new Result(null, check.obstacle());
+        }
+        ExecutorService cleaning = CleaningThreads.start(threads);
+        try {
+            PrepareFlow flow = new PrepareFlow(
+                    order.plan(check.recipe(), threads),
+                    order.unitFolder(),
+                    new DurableStore(),
+                    cleaning,
+                    System::nanoTime);
+            AtomicLong read = new AtomicLong();
+            UnitTally tally = flow.run(
+                            order.unit(), order.attempt(), system, bytes -> bytesRead.accept(read.addAndGet(bytes)))
+                    .toCompletableFuture()
+                    .join();
+            return new Result(tally, null);
+        } finally {
+            cleaning.shutdown();
+        }
+    }
+}

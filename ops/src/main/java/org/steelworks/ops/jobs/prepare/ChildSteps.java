@@ -1,0 +1,126 @@
+package org.steelworks.ops.jobs.prepare;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.data.clean.actor.PrepareSteps;
+import org.steelworks.data.clean.flow.PrepareFailure;
+import org.steelworks.data.clean.flow.PreparePlan;
+import org.steelworks.data.clean.flow.PrepareReport;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.flow.Publication;
+import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.recipe.RecipeText;
+import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.data.read.unit.Unit;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitLedger;
+import org.steelworks.data.read.unit.UnitStore;
+import org.steelworks.data.read.unit.UnitTally;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.JobTasks;
+import org.steelworks.ops.jobs.child.TaskAborted;
+import org.steelworks.ops.jobs.child.TaskProgress;
+
+/**
+ * The steps of a {@code prepare} job, done in child processes. The reports that they return hold only the totals.
+ *
+ * @param planned has no operators, so the node's process holds no model
+ */
+record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implements PrepareSteps {
+    /** About twice the size of a unit's paths and its counts for twenty operators. */
+    private static final int HEAP_BYTES_PER_UNIT = 4096;
+
+    /** Blocks until the job is planned. */
+    static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec wanted, Path dir) throws IOException {
+        List<Unit> units = new ArrayList<>();
+        long maxUnits = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNIT;
+        PlanTask.Result result = tasks.run(new PlanTask(wanted, dir, maxUnits), unit -> units.add((Unit) unit));
+        return new ChildSteps(tasks, result.plan().withUnits(units), result.recipe());
+    }
+
+    @Override
+    public PreparePlan plan(PrepareSpec spec) {
+        return planned;
+    }
+
+    @Override
+    public Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
+        return Files.exists(ReportFile.in(out))
+                ? Optional.ofNullable(run(new ReadReport(out, planDigest)))
+                : Optional.empty();
+    }
+
+    /** The child reads the tallies from the ledger, which saves a copy of them in this process. */
+    @Override
+    public PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, Map<Integer, UnitTally> tallies)
+            throws IOException {
+        return run(new Publish(plan, recipe, folder));
+    }
+
+    private PrepareReport run(ChildTask<PrepareReport> task) throws IOException {
+        try {
+            return tasks.run(task, part -> {});
+        } catch (TaskAborted e) {
+            // callers report any other IOException as a fault of the disk
+            throw new PrepareFailure(e.getMessage(), e);
+        }
+    }
+
+    private static PrepareReport totals(PrepareReport report) {
+        return new PrepareReport(
+                report.plan(), List.of(), report.total(), List.of(), List.of(), List.of(), report.text());
+    }
+
+    private record ReadReport(Path out, String planDigest) implements ChildTask<PrepareReport> {
+        @Override
+        public Kind kind() {
+            return Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "reading " + ReportFile.in(out);
+        }
+
+        @Override
+        public PrepareReport run(TaskProgress progress) throws IOException {
+            return ReportFile.complete(out, planDigest).map(ChildSteps::totals).orElse(null);
+        }
+    }
+
+    private record Publish(PreparePlan plan, RecipeText recipe, UnitFolder folder) implements ChildTask<PrepareReport> {
+        @Override
+        public Kind kind() {
+            return Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "searching for duplicates and writing the result in "
+                    + plan.spec().out();
+        }
+
+        @Override
+        public PrepareReport run(TaskProgress progress) throws IOException {
+            progress.report(ReasonCode.PREPARE_PUBLISHING.of());
+            plan.spec().sets().get(0).recipe().changedModel().ifPresent(change -> {
+                throw new PrepareFailure(change);
+            });
+            UnitStore store = new DurableStore();
+            Map<Integer, UnitTally> tallies =
+                    UnitLedger.open(folder, plan.digest(), store).done();
+            if (tallies.size() != plan.units().size()) {
+                throw new PrepareFailure("the unit ledger in " + folder.folder()
+                        + " was changed during the job; start again to redo the missing units");
+            }
+            PreparePlan whole = plan.withOperators(recipe.read().recipe().operators());
+            return totals(new Publication(whole, folder, store, tallies).publish());
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package org.steelworks.ops.jobs.prepare;
+
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.steelworks.data.clean.actor.UnitProcesses;
+import org.steelworks.data.clean.actor.UnitWork;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskListener;
+import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.child.TaskSettings;
+
+/** Runs the units of a control node in child processes, within the limits of {@code steel.tasks.unit}. */
+public final class ChildUnits implements UnitProcesses {
+    private final ChildTasks tasks;
+    private final int parallel;
+
+    private ChildUnits(Map<ChildTask.Kind, TaskSettings> limits) {
+        this.tasks = ChildTasks.of(limits);
+        this.parallel = limits.get(ChildTask.Kind.UNIT).parallel();
+    }
+
+    /** Null if the node's settings turn child processes off. */
+    public static UnitProcesses of(Map<ChildTask.Kind, TaskSettings> limits) {
+        return limits.isEmpty() ? null : new ChildUnits(limits);
+    }
+
+    @Override
+    public int parallel() {
+        return parallel;
+    }
+
+    @Override
+    public CompletionStage<UnitWork.Result> start(UnitWork work, LongConsumer bytesRead, BooleanSupplier cancelled) {
+        return tasks.start(new Clean(work), new TaskListener() {
+            @Override
+            public void part(Object bytes) {
+                bytesRead.accept((Long) bytes);
+            }
+
+            @Override
+            public boolean cancelled() {
+                return cancelled.getAsBoolean();
+            }
+        });
+    }
+
+    /** Initialised by a child's first unit. The actor system ends with the process. */
+    private static final class Streams {
+        static final ActorSystem<Void> SYSTEM = LocalPrepare.start().system();
+    }
+
+    private record Clean(UnitWork work) implements ChildTask<UnitWork.Result> {
+        @Override
+        public Kind kind() {
+            return Kind.UNIT;
+        }
+
+        @Override
+        public String activity() {
+            return "cleaning " + work.file();
+        }
+
+        @Override
+        public UnitWork.Result run(TaskProgress progress) {
+            return work.run(Streams.SYSTEM, progress::part);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package org.steelworks.ops.jobs.prepare;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.data.clean.flow.PrepareFailure;
+import org.steelworks.data.clean.flow.PreparePlan;
+import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.recipe.RecipeText;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFiles;
+import org.steelworks.ops.jobs.child.ChildTask;
+import org.steelworks.ops.jobs.child.TaskProgress;
+
+/**
+ * Reads the operator recipe of a {@code prepare} job and plans its units. The units are sent as parts, because their list may
+ * exceed the size limit of a result.
+ *
+ * @param dir the job's folder
+ * @param maxUnits how many units the node's heap can track
+ */
+record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxUnits)
+        implements ChildTask<PlanTask.Result> {
+    /** Jobs that wait in a journal, or are half done, mean paragraphs. */
+    private static final TextFiles PARAGRAPHS = new TextFiles(TextFiles.Document.PARAGRAPH, null);
+
+    private static final int REPORT_EVERY = 1000;
+
+    /** @param plan without operators and units */
+    record Result(PreparePlan plan, RecipeText recipe) {}
+
+    @Override
+    public Kind kind() {
+        return Kind.JOB;
+    }
+
+    @Override
+    public String activity() {
+        return "reading the recipe " + wanted.operators() + " and its model files";
+    }
+
+    @Override
+    public Result run(TaskProgress progress) throws IOException {
+        CleaningRecipe recipe = CleaningRecipe.of(wanted.operators()).without(wanted.skippedOperators());
+        if (recipe.text().yaml().length() > RecipeReader.MAX_BYTES) {
+            throw new IOException("recipe " + wanted.operators() + " is longer than " + RecipeReader.MAX_BYTES
+                    + " characters, too long for a message between nodes: put long lists into files of their own");
+        }
+        AtomicLong opened = new AtomicLong();
+        PreparePlan plan = PreparePlan.of(spec(recipe), path -> {
+            progress.activity("reading " + path);
+            if (opened.incrementAndGet() % REPORT_EVERY == 0) {
+                progress.report(ReasonCode.PREPARE_SCANNING.of(opened.get()));
+            }
+        });
+        if (plan.units().size() > maxUnits) {
+            throw new PrepareFailure(
+                    "the inputs make " + plan.units().size() + " units, above the limit of " + maxUnits
+                            + " for the control node's heap: combine small files, split the job, or raise -Xmx in STEEL_JVM_FLAGS");
+        }
+        plan.units().forEach(progress::part);
+        return new Result(plan.withOperators(List.of()).withUnits(List.of()), recipe.text());
+    }
+
+    private PrepareSpec spec(CleaningRecipe recipe) {
+        List<Path> inputs = wanted.inputs().stream().map(Path::of).toList();
+        TextFiles texts = PARAGRAPHS.unless(wanted.document(), wanted.encoding());
+        Path out = wanted.out() == null ? dir : Path.of(wanted.out());
+        return PrepareSpec.of(
+                        InputNames.sets(inputs, RawFormat.AUTO, TextField.TEXT, texts, recipe),
+                        out.toAbsolutePath().normalize(),
+                        1)
+                .withTraceOf(PrepareSpec.documents(wanted.trace(), wanted.traceSample()));
+    }
+}
