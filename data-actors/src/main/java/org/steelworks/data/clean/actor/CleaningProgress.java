@@ -1,31 +1,34 @@
 package org.steelworks.data.clean.actor;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.read.unit.Unit;
-import org.steelworks.data.read.unit.UnitTally;
+import org.steelworks.data.read.unit.UnitLedger;
 
 /** Adds up how far a cleaning is. Not thread-safe. */
 final class CleaningProgress {
-    private final PreparePlan plan;
+    private final int unitsTotal;
+    private final long bytesTotal;
     private final Map<String, Long> bytesInWork = new HashMap<>();
     private int unitsDone;
     private long bytesDone;
-    private UnitTally done = UnitTally.NONE;
+    private long documents;
+    private long kept;
 
     CleaningProgress(PreparePlan plan) {
-        this.plan = plan;
+        this.unitsTotal = plan.units().size();
+        this.bytesTotal = plan.bytes();
     }
 
     /** A unit is done, now or in an earlier run. */
-    void done(Unit unit, UnitTally tally) {
+    void done(Unit unit, UnitLedger.Counts counts) {
         unitsDone++;
         bytesDone += unit.bytes();
-        done = done.plus(new UnitTally(0, 0, 0, tally.documents(), tally.kept(), 0, Map.of(), Map.of(), List.of()));
+        documents += counts.documents();
+        kept += counts.kept();
     }
 
     /** An attempt has read so many bytes of its unit, which some formats read beyond its end. */
@@ -41,13 +44,6 @@ final class CleaningProgress {
     PrepareProgress now(int nodes, Reason heldUp) {
         long partly = bytesInWork.values().stream().mapToLong(Long::longValue).sum();
         return new PrepareProgress(
-                unitsDone,
-                plan.units().size(),
-                bytesDone + partly,
-                plan.bytes(),
-                done.documents(),
-                done.kept(),
-                nodes,
-                heldUp);
+                unitsDone, unitsTotal, bytesDone + partly, bytesTotal, documents, kept, nodes, heldUp);
     }
 }

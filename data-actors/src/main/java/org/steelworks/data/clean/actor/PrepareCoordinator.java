@@ -32,7 +32,6 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitStore;
-import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.data.read.unit.UnitTracker;
 
 /**
@@ -112,7 +111,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         this.work = work;
         this.reports = context.messageAdapter(UnitReport.class, Reported::new);
         this.progress = new CleaningProgress(work.plan());
-        Map<Integer, UnitTally> earlier = work.ledger().done();
+        Map<Integer, UnitLedger.Counts> earlier = work.ledger().done();
         this.book = new UnitTracker(
                 work.owner(),
                 work.plan().units().stream()
@@ -120,7 +119,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                         .filter(unit -> !earlier.containsKey(unit))
                         .toList(),
                 UNITS_AT_A_TIME);
-        earlier.forEach((unit, tally) -> progress.done(work.plan().units().get(unit), tally));
+        earlier.forEach((unit, counts) -> progress.done(work.plan().units().get(unit), counts));
         if (work.places() instanceof UnitPlaces.OwnProcess own) {
             this.flow = new PrepareFlow(work.plan(), work.folder(), work.store(), own.cleaning(), own.nanoClock());
             book.open(OWN_PROCESS);
@@ -220,7 +219,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                             + "); free disk space or repair the disk, then start again: finished work is kept",
                     e);
         }
-        progress.done(unit, end.tally());
+        progress.done(unit, work.ledger().done().get(number));
         return handOut();
     }
 
@@ -368,11 +367,10 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private void publish() {
         publishing = true;
-        Map<Integer, UnitTally> tallies = work.ledger().done();
         CompletableFuture<PrepareReport> published = CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        PrepareReport report = work.steps().publish(work.plan(), work.folder(), work.store(), tallies);
+                        PrepareReport report = work.steps().publish(work.plan(), work.folder(), work.store());
                         work.folder().remove();
                         return report;
                     } catch (IOException e) {

@@ -128,7 +128,7 @@ public final class PrepareRun {
                 return;
             }
             if (!others.isEmpty()) {
-                listener.earlierWork((otherRules ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
+                listener.notice((otherRules ? ReasonCode.PREPARE_RULES_CHANGED : ReasonCode.PREPARE_PLAN_CHANGED)
                         .of(spec.out()));
             }
             UnitLedger ledger = UnitLedger.open(folder, plan.digest(), store);
@@ -170,7 +170,7 @@ public final class PrepareRun {
         for (String digest : plan.earlierDigests()) {
             Optional<PrepareReport> earlier = steps.complete(out, digest);
             if (earlier.isPresent()) {
-                listener.earlierWork(ReasonCode.PREPARE_RESULT_KEPT.of(out));
+                listener.notice(ReasonCode.PREPARE_RESULT_KEPT.of(out));
                 return earlier;
             }
         }

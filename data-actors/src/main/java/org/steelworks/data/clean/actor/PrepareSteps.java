@@ -2,7 +2,6 @@ package org.steelworks.data.clean.actor;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
@@ -11,7 +10,6 @@ import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.clean.flow.ReportFile;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
-import org.steelworks.data.read.unit.UnitTally;
 
 /** The steps before and after a run's units that read users' files. They block. By default they run in this process. */
 public interface PrepareSteps {
@@ -28,8 +26,7 @@ public interface PrepareSteps {
     }
 
     /** See {@link Publication#publish}. */
-    default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, Map<Integer, UnitTally> tallies)
-            throws IOException {
-        return new Publication(plan, folder, store, tallies).publish();
+    default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
+        return new Publication(plan, folder, store).publish();
     }
 }

@@ -1,11 +1,13 @@
 package org.steelworks.data.clean.flow;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.data.clean.Operator;
@@ -13,7 +15,10 @@ import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.data.read.unit.Unit;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitPlan;
+import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.text.encoding.Encoding;
 
 /**
@@ -75,6 +80,16 @@ public record PreparePlan(
 
     public PreparePlan withUnits(List<Unit> others) {
         return new PreparePlan(spec, others, digest, earlierDigests, notes);
+    }
+
+    /** Reads the tallies of all units, which must be done. */
+    Map<Integer, UnitTally> tallies(UnitFolder folder) throws IOException {
+        Map<Integer, UnitTally> tallies = UnitLedger.tallies(folder, digest);
+        if (tallies.size() != units.size()) {
+            throw new PrepareFailure("the unit ledger in " + folder.folder()
+                    + " was changed during the job; start again to redo the missing units");
+        }
+        return tallies;
     }
 
     /** Bytes of all units. */

@@ -12,7 +12,7 @@ public interface ProgressListener {
     void progress(PrepareProgress progress);
 
     /** Says before any progress what became of earlier work in the output folder, unless it is simply resumed. */
-    default void earlierWork(Reason reason) {}
+    default void notice(Reason reason) {}
 
     /** A listener for a console, which prints what became of earlier work. */
     static ProgressListener of(Consumer<String> print, ProgressListener progress) {
@@ -23,7 +23,7 @@ public interface ProgressListener {
             }
 
             @Override
-            public void earlierWork(Reason reason) {
+            public void notice(Reason reason) {
                 print.accept(reason.toString());
             }
         };

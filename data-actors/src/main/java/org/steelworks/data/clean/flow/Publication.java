@@ -34,12 +34,11 @@ public final class Publication {
             List<Evidence> evidence,
             String html) {}
 
-    /** @param tallies of all units of the plan */
-    public Publication(PreparePlan plan, UnitFolder folder, UnitStore store, Map<Integer, UnitTally> tallies) {
+    public Publication(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
         this.plan = plan;
         this.folder = folder;
         this.store = store;
-        this.tallies = tallies;
+        this.tallies = plan.tallies(folder);
     }
 
     /**

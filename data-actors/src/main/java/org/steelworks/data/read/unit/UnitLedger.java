@@ -2,16 +2,17 @@ package org.steelworks.data.read.unit;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Says which units of a plan are done and what came of them. An append-only file: first the plan's digest, then a line
@@ -23,7 +24,10 @@ public final class UnitLedger {
 
     private final UnitFolder folder;
     private final UnitStore store;
-    private final Map<Integer, UnitTally> done = new TreeMap<>();
+    private final Map<Integer, Counts> done = new TreeMap<>();
+
+    /** What stays in memory of a unit's tally. Its size does not depend on the recipe or the input. */
+    public record Counts(long documents, long kept) {}
 
     /** First line of the file. */
     private record Head(String plan) {}
@@ -39,65 +43,77 @@ public final class UnitLedger {
     /** The ledger of the plan with this digest, begun where there is none. */
     public static UnitLedger open(UnitFolder folder, String planDigest, UnitStore store) throws IOException {
         UnitLedger ledger = new UnitLedger(folder, store);
-        List<String> lines = readWholeLines(folder.ledger());
-        if (lines.isEmpty() || !JSON.readValue(lines.get(0), Head.class).plan().equals(planDigest)) {
+        cutTornLine(folder.ledger());
+        if (!Files.exists(folder.ledger()) || !read(folder.ledger(), planDigest, ledger::remember)) {
             folder.remove();
             Files.createDirectories(folder.folder());
             store.append(folder.ledger(), JSON.writeValueAsString(new Head(planDigest)));
-            return ledger;
-        }
-        for (String line : lines.subList(1, lines.size())) {
-            Entry entry = JSON.readValue(line, Entry.class);
-            ledger.done.put(entry.unit(), entry.tally());
         }
         return ledger;
     }
 
+    /** The whole tallies of the finished units, by number. Changes no file. */
+    public static Map<Integer, UnitTally> tallies(UnitFolder folder, String planDigest) throws IOException {
+        Map<Integer, UnitTally> tallies = new TreeMap<>();
+        read(folder.ledger(), planDigest, tallies::put);
+        return tallies;
+    }
+
     /** Units done, by number. */
-    public Map<Integer, UnitTally> done() {
+    public Map<Integer, Counts> done() {
         return Collections.unmodifiableMap(done);
     }
 
     /** Records that the unit's files are in place. */
     public void append(int unit, UnitTally tally) throws IOException {
         store.append(folder.ledger(), JSON.writeValueAsString(new Entry(unit, tally)));
-        done.put(unit, tally);
+        remember(unit, tally);
     }
 
-    private static List<String> readWholeLines(Path file) throws IOException {
+    private void remember(int unit, UnitTally tally) {
+        done.put(unit, new Counts(tally.documents(), tally.kept()));
+    }
+
+    private static void cutTornLine(Path file) throws IOException {
         if (!Files.exists(file)) {
-            return List.of();
+            return;
         }
-        byte[] bytes = Files.readAllBytes(file);
-        int end = bytes.length;
-        while (end > 0 && bytes[end - 1] != '\n') {
-            end--;
-        }
-        if (end < bytes.length) {
-            try (RandomAccessFile torn = new RandomAccessFile(file.toFile(), "rw")) {
-                torn.setLength(end);
+        try (RandomAccessFile ledger = new RandomAccessFile(file.toFile(), "rw")) {
+            long end = ledger.length();
+            for (; end > 0; end--) {
+                ledger.seek(end - 1);
+                if (ledger.read() == '\n') {
+                    break;
+                }
             }
+            ledger.setLength(end);
         }
-        List<String> lines = new ArrayList<>();
-        for (String line : new String(bytes, 0, end, StandardCharsets.UTF_8).split("\n")) {
-            if (!line.isEmpty()) {
-                lines.add(line);
-            }
-        }
-        checkJson(file, lines);
-        return lines;
     }
 
-    private static void checkJson(Path file, List<String> lines) throws IOException {
-        for (int i = 0; i < lines.size(); i++) {
-            try {
-                JSON.readTree(lines.get(i));
-            } catch (JsonProcessingException e) {
-                throw new IOException(
-                        file + " line " + (i + 1) + " is damaged (" + e.getOriginalMessage() + "); remove the folder "
-                                + file.getParent() + " to clean everything again",
-                        e);
+    /** Returns false, and passes on no entry, if the file is empty or belongs to another plan. */
+    private static boolean read(Path file, String planDigest, BiConsumer<Integer, UnitTally> entries)
+            throws IOException {
+        int number = 1;
+        try (BufferedReader lines =
+                new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
+            String head = lines.readLine();
+            if (head == null
+                    || !planDigest.equals(JSON.readValue(head, Head.class).plan())) {
+                return false;
             }
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                number++;
+                if (!line.isEmpty()) {
+                    Entry entry = JSON.readValue(line, Entry.class);
+                    entries.accept(entry.unit(), entry.tally());
+                }
+            }
+            return true;
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    file + " line " + number + " is damaged (" + e.getOriginalMessage() + "); remove the folder "
+                            + file.getParent() + " to clean everything again",
+                    e);
         }
     }
 }

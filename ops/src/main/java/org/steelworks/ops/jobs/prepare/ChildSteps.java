@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.actor.PrepareSteps;
@@ -19,9 +18,7 @@ import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
-import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitStore;
-import org.steelworks.data.read.unit.UnitTally;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.JobTasks;
 import org.steelworks.ops.jobs.child.TaskAborted;
@@ -33,8 +30,8 @@ import org.steelworks.ops.jobs.child.TaskProgress;
  * @param planned has no operators, so the node's process holds no model
  */
 record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implements PrepareSteps {
-    /** About twice the size of a unit's paths and its counts for twenty operators. */
-    private static final int HEAP_BYTES_PER_UNIT = 4096;
+    /** About twice the size of a unit's paths and counts, with the copy that is sent to a child. */
+    private static final int HEAP_BYTES_PER_UNIT = 1792;
 
     /** Blocks until the job is planned. */
     static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec wanted, Path dir) throws IOException {
@@ -56,10 +53,8 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
                 : Optional.empty();
     }
 
-    /** The child reads the tallies from the ledger, which saves a copy of them in this process. */
     @Override
-    public PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, Map<Integer, UnitTally> tallies)
-            throws IOException {
+    public PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
         return run(new Publish(plan, recipe, folder));
     }
 
@@ -112,15 +107,8 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
             plan.spec().sets().get(0).recipe().changedModel().ifPresent(change -> {
                 throw new PrepareFailure(change);
             });
-            UnitStore store = new DurableStore();
-            Map<Integer, UnitTally> tallies =
-                    UnitLedger.open(folder, plan.digest(), store).done();
-            if (tallies.size() != plan.units().size()) {
-                throw new PrepareFailure("the unit ledger in " + folder.folder()
-                        + " was changed during the job; start again to redo the missing units");
-            }
             PreparePlan whole = plan.withOperators(recipe.read().recipe().operators());
-            return totals(new Publication(whole, folder, store, tallies).publish());
+            return totals(new Publication(whole, folder, new DurableStore()).publish());
         }
     }
 }

@@ -42,13 +42,12 @@ import org.steelworks.ops.jobs.files.RunNews;
  * few seconds. What is done lies in the output folder, so a job that is launched again goes on.
  */
 public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
-
     private static final Duration LOOK = Duration.ofMillis(500);
     private static final Duration TRY_AGAIN = Duration.ofSeconds(5);
     private static final long LOG_NS = Duration.ofSeconds(5).toNanos();
     private static final String RECIPE = "recipe.resolved.yaml";
 
-    sealed interface Message permits Asked, Planned, Look, Happened, EarlierWork, Ended, TryAgain {}
+    sealed interface Message permits Asked, Planned, Look, Happened, Notice, Ended, TryAgain {}
 
     private record Asked(RunCommand command) implements Message {}
 
@@ -58,7 +57,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
 
     private record Happened(ProgressListener.NodeNews news) implements Message {}
 
-    private record EarlierWork(Reason reason) implements Message {}
+    private record Notice(Reason reason) implements Message {}
 
     private record Ended(PrepareReport report, Throwable failure) implements Message {}
 
@@ -140,7 +139,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
                 .onMessage(Asked.class, this::onAsked)
                 .onMessage(Planned.class, this::onPlanned)
                 .onMessage(Look.class, this::onLook)
-                .onMessage(EarlierWork.class, this::onEarlierWork)
+                .onMessage(Notice.class, this::onNotice)
                 .onMessage(Happened.class, this::onHappened)
                 .onMessage(Ended.class, this::onEnded)
                 .onMessage(TryAgain.class, this::onTryAgain)
@@ -202,8 +201,8 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
             }
 
             @Override
-            public void earlierWork(Reason reason) {
-                self.tell(new EarlierWork(reason));
+            public void notice(Reason reason) {
+                self.tell(new Notice(reason));
             }
 
             @Override
@@ -243,8 +242,8 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         }
     }
 
-    private Behavior<Message> onEarlierWork(EarlierWork earlier) {
-        say("planned", "", earlier.reason());
+    private Behavior<Message> onNotice(Notice notice) {
+        say("planned", "", notice.reason());
         return this;
     }
 
