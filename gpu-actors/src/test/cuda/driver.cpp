@@ -34,6 +34,10 @@ EXPORT CUresult cuDeviceGetAttribute(int* value, CUdevice_attribute attribute, C
     return static_cast<CUresult>(cudaDeviceGetAttribute(value, static_cast<cudaDeviceAttr>(attribute), device));
 }
 
+EXPORT CUresult cuMemGetInfo_v2(size_t* free, size_t* total) {
+    return static_cast<CUresult>(cudaMemGetInfo(free, total));
+}
+
 EXPORT CUresult cuDeviceTotalMem_v2(size_t* bytes, CUdevice) {
     *bytes = DeviceLock()->capacity;
     return CUDA_SUCCESS;

@@ -81,6 +81,11 @@ public final class ParameterTable {
         return List.copyOf(vectors);
     }
 
+    /** Elements of the longest flat vector. */
+    public long longestVector() {
+        return vectors().stream().mapToLong(FlatVector::length).max().orElse(0);
+    }
+
     /** The first vector of a section and kind, or null where the section has none of that kind. */
     public FlatVector vector(int section, VectorKind kind) {
         for (FlatVector vector : vectors) {

@@ -126,6 +126,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 SlotProtocol.Leaving.class,
                 StepNotice.WithoutTcp.class,
                 Arithmetic.class,
-                LoraSpec.class);
+                LoraSpec.class,
+                TrainSpec.ReduceDtype.class);
     }
 }

@@ -159,6 +159,9 @@ public final class SpecDigest {
         if (t.device() != TrainSpec.Device.CPU) {
             out.put("device", t.device().key());
         }
+        if (t.reduceDtype() != TrainSpec.ReduceDtype.FP32) {
+            out.put("reduce_dtype", t.reduceDtype().key());
+        }
         if (!t.skipSamples().isEmpty()) {
             t.skipSamples().forEach(out.putArray("skip_samples")::add);
         }

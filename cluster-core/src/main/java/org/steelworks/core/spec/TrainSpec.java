@@ -3,6 +3,7 @@ package org.steelworks.core.spec;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.steelworks.core.tensor.DType;
 
 /**
  * How a model is trained.
@@ -23,6 +24,7 @@ import java.util.stream.Collectors;
  * @param recomputeLayers layers whose activations are computed again in the backward pass
  * @param device what computes forward and backward
  * @param skipSamples numbers of the samples that keep their place in the order but are not learnt; sorted
+ * @param reduceDtype type to which the gradients of leaves, their sums and their mean are rounded
  */
 public record TrainSpec(
         long steps,
@@ -40,7 +42,8 @@ public record TrainSpec(
         int validateBatches,
         int recomputeLayers,
         Device device,
-        List<Long> skipSamples) {
+        List<Long> skipSamples,
+        ReduceDtype reduceDtype) {
 
     /** AdamW with decoupled weight decay; {@code noDecay} holds globs of parameter names. */
     public record Optimizer(
@@ -101,6 +104,16 @@ public record TrainSpec(
         }
     }
 
+    /** Element type of the gradient reduction. */
+    public enum ReduceDtype implements Keyed {
+        FP32,
+        BF16;
+
+        public DType dtype() {
+            return this == BF16 ? DType.BF16 : DType.F32;
+        }
+    }
+
     /** What computes forward and backward; the state of a run and its updates are the host's in any case. */
     public enum Device implements Keyed {
         CPU,
@@ -119,6 +132,66 @@ public record TrainSpec(
             throw new IllegalArgumentException("train.global_batch " + globalBatch
                     + " must be a multiple of train.micro_batch x train.accumulate = " + microBatch * accumulate);
         }
+    }
+
+    /** Training with the default reduction, in fp32. */
+    public TrainSpec(
+            long steps,
+            int globalBatch,
+            int microBatch,
+            int accumulate,
+            Optimizer optimizer,
+            Schedule schedule,
+            Precision precision,
+            long seed,
+            int ignoreIndex,
+            Loss loss,
+            NonFinite nonFinite,
+            long validateEvery,
+            int validateBatches,
+            int recomputeLayers,
+            Device device,
+            List<Long> skipSamples) {
+        this(
+                steps,
+                globalBatch,
+                microBatch,
+                accumulate,
+                optimizer,
+                schedule,
+                precision,
+                seed,
+                ignoreIndex,
+                loss,
+                nonFinite,
+                validateEvery,
+                validateBatches,
+                recomputeLayers,
+                device,
+                skipSamples,
+                ReduceDtype.FP32);
+    }
+
+    /** The same training with another type of reduction. */
+    public TrainSpec withReduceDtype(ReduceDtype dtype) {
+        return new TrainSpec(
+                steps,
+                globalBatch,
+                microBatch,
+                accumulate,
+                optimizer,
+                schedule,
+                precision,
+                seed,
+                ignoreIndex,
+                loss,
+                nonFinite,
+                validateEvery,
+                validateBatches,
+                recomputeLayers,
+                device,
+                skipSamples,
+                dtype);
     }
 
     /** The same training with other batches, of leaves of one micro-batch each and with all activations kept. */
@@ -156,7 +229,8 @@ public record TrainSpec(
                 validateBatches,
                 recomputed,
                 device,
-                skipSamples);
+                skipSamples,
+                reduceDtype);
     }
 
     /** Whether the run leaves out a sample. */

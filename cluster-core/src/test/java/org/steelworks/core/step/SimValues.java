@@ -4,15 +4,18 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.tensor.Bfloat16;
 
 /**
  * Training with 64-bit hashes for tensors: every sum is a hash that is neither commutative nor associative, so a wrong
  * order, a missing part or a stale weight gives another value, and so does a step from samples that do not know of data
  * added before it. {@link #reference} is the run of one worker without any fault, computed by a plain loop.
+ * With bf16 sums, a gradient is four bf16 numbers instead, and each sum and the mean are rounded.
  */
 final class SimValues {
     private static final int VALIDATE_EVERY = 3;
@@ -26,6 +29,8 @@ final class SimValues {
     /** The step whose first leaf has no finite loss, whoever computes it; 0 for none. */
     final long badStep;
 
+    final boolean bf16;
+
     /** Data come in behind these steps, in order. */
     private final List<Long> dataAfter;
 
@@ -35,7 +40,7 @@ final class SimValues {
     private final List<SimState> states = new ArrayList<>();
     private final List<Decision> decisions = new ArrayList<>();
 
-    SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long badStep) {
+    SimValues(int leaves, int buckets, long steps, int digestEvery, long snapshotEvery, long badStep, boolean bf16) {
         this(
                 new StepSpec(
                         leaves,
@@ -50,6 +55,7 @@ final class SimValues {
                         SimValues::fold),
                 steps,
                 badStep,
+                bf16,
                 List.of(),
                 List.of());
     }
@@ -58,20 +64,22 @@ final class SimValues {
     SimValues withDataAfter(long step) {
         List<Long> more = new ArrayList<>(dataAfter);
         more.add(step);
-        return new SimValues(science, steps, badStep, more, chaptersAfter);
+        return new SimValues(science, steps, badStep, bf16, more, chaptersAfter);
     }
 
     /** The same training, behind step {@code step} on machines that compute other bits. */
     SimValues withChapterAfter(long step) {
         List<Long> more = new ArrayList<>(chaptersAfter);
         more.add(step);
-        return new SimValues(science, steps, badStep, dataAfter, more);
+        return new SimValues(science, steps, badStep, bf16, dataAfter, more);
     }
 
-    private SimValues(StepSpec science, long steps, long badStep, List<Long> dataAfter, List<Long> chaptersAfter) {
+    private SimValues(
+            StepSpec science, long steps, long badStep, boolean bf16, List<Long> dataAfter, List<Long> chaptersAfter) {
         this.dataAfter = List.copyOf(dataAfter);
         this.chaptersAfter = List.copyOf(chaptersAfter);
         this.badStep = badStep;
+        this.bf16 = bf16;
         this.leaves = science.leaves();
         this.buckets = science.buckets();
         this.steps = steps;
@@ -167,12 +175,14 @@ final class SimValues {
     }
 
     long finish(Map<LeafTree.Node, Long> values) {
-        return mix(tree.sum(tree.root(), values, SimValues::add) ^ 0x5151);
+        long sum = tree.sum(tree.root(), values, this::add);
+        return bf16 ? rounded(i -> element(sum, i) / leaves) : mix(sum ^ 0x5151);
     }
 
     long gradient(long step, int bucket, int leaf, long[] weights) {
         long data = dataAfter.stream().filter(after -> after < step).count();
-        return gradient(data + 1000L * chapter(step), step, bucket, leaf, weights);
+        long hash = gradient(data + 1000L * chapter(step), step, bucket, leaf, weights);
+        return bf16 ? rounded(i -> (int) mix(hash + i) * 0x1p-31f) : hash;
     }
 
     /** Which machines count for a step: the last ones that began before it. */
@@ -200,8 +210,20 @@ final class SimValues {
         return (gradient(0, -1, -1, batch, weights) >>> 11) * 0x1p-53;
     }
 
-    static long add(long left, long right) {
-        return mix(left * 3 + mix(right + 0x77));
+    long add(long left, long right) {
+        return bf16 ? rounded(i -> element(left, i) + element(right, i)) : mix(left * 3 + mix(right + 0x77));
+    }
+
+    private static float element(long gradient, int index) {
+        return Bfloat16.value((short) (gradient >>> (Short.SIZE * index)));
+    }
+
+    private static long rounded(IntFunction<Float> elements) {
+        long gradient = 0;
+        for (int i = 0; i < Long.SIZE / Short.SIZE; i++) {
+            gradient |= Short.toUnsignedLong(Bfloat16.of(elements.apply(i))) << (Short.SIZE * i);
+        }
+        return gradient;
     }
 
     static double square(long reduced) {

@@ -463,7 +463,9 @@ final class SimWorker implements StepPort {
         LeafTree.Node left = new LeafTree.Node(node.level() - 1, node.index() * 2);
         LeafTree.Node right = new LeafTree.Node(node.level() - 1, node.index() * 2 + 1);
         long leftValue = subtree(left, leafValues);
-        return right.first() >= world.values.leaves ? leftValue : SimValues.add(leftValue, subtree(right, leafValues));
+        return right.first() >= world.values.leaves
+                ? leftValue
+                : world.values.add(leftValue, subtree(right, leafValues));
     }
 
     private void checkWeights(SimValues values, long version) {
@@ -517,7 +519,7 @@ final class SimWorker implements StepPort {
                 machine.onReductionLost();
                 return;
             }
-            sums.put(new Place(bucket, sum.node()), world.values.tree.sum(sum.node(), roots, SimValues::add));
+            sums.put(new Place(bucket, sum.node()), world.values.tree.sum(sum.node(), roots, world.values::add));
             machine.onSummed(generation, step, bucket, sum.node());
         });
     }

@@ -202,7 +202,8 @@ final class SimWorld {
                 steps,
                 1 + random.nextInt(4),
                 1 + random.nextInt(5),
-                random.nextInt(10) == 0 && !allAtOnce ? 1 + random.nextInt(steps) : 0);
+                random.nextInt(10) == 0 && !allAtOnce ? 1 + random.nextInt(steps) : 0,
+                disturbed && seed % 7 == 3);
         lossRate = random.nextInt(3) * 0.02;
         doubleRate = random.nextInt(3) * 0.02;
         faultRate = 0.5 + random.nextDouble() * 3;

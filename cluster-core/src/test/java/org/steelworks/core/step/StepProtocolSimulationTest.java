@@ -148,6 +148,7 @@ class StepProtocolSimulationTest {
         long dropped = 0;
         long moved = 0;
         long sums = 0;
+        long bf16Sums = 0;
         long earlySums = 0;
         long copiedMeanwhile = 0;
         long stops = 0;
@@ -165,6 +166,7 @@ class StepProtocolSimulationTest {
             dropped += world.dropped;
             moved += world.moved;
             sums += world.sums;
+            bf16Sums += world.values.bf16 && !world.faults.isEmpty() ? world.sums : 0;
             earlySums += world.earlySums;
             copiedMeanwhile += world.copiedMeanwhile;
             stops += world.stops;
@@ -180,6 +182,7 @@ class StepProtocolSimulationTest {
                     .isPositive();
             assertThat(dropped).as("frames of other generations").isPositive();
             assertThat(moved).as("places read too late").isPositive();
+            assertThat(bf16Sums).as("bf16 sums of relays under faults").isPositive();
             assertThat(earlySums).as("sums during the backward pass").isPositive();
             assertThat(sums).as("roots added up before they left their machine").isPositive();
             assertThat(copiedMeanwhile)

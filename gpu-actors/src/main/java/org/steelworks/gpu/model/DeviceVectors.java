@@ -31,18 +31,26 @@ public final class DeviceVectors implements AutoCloseable {
     /** Where all weights but an adapter's are read: the frozen base, or else these vectors themselves. */
     private DeviceVectors base = this;
 
-    private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host) {
+    /** Element type of vectors that the device alone has. */
+    private DType aloneType = DType.F32;
+
+    private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host, boolean shared) {
         this.library = library;
         this.table = table;
         this.host = host;
-        this.shared = library.memory().placement().shared();
+        this.shared = shared;
         this.vectors = new DeviceTensor[table.vectors().size()];
         this.loaded = new boolean[table.sections()];
     }
 
     /** The tensors of host memory; where the device does not share it, their values are undefined until they are loaded. */
     static DeviceVectors of(KernelLibrary library, FlatVectors host) {
-        DeviceVectors vectors = new DeviceVectors(library, host.table(), host);
+        return of(library, host, library.memory().placement().shared());
+    }
+
+    /** @param shared whether the tensors are views of the host's memory */
+    static DeviceVectors of(KernelLibrary library, FlatVectors host, boolean shared) {
+        DeviceVectors vectors = new DeviceVectors(library, host.table(), host, shared);
         if (vectors.shared) {
             for (FlatVector vector : host.table().vectors()) {
                 vectors.vectors[vector.ordinal()] = vectors.scope.own(vectors.hostView(vector, host));
@@ -53,12 +61,20 @@ public final class DeviceVectors implements AutoCloseable {
 
     /** Zeroed fp32 vectors that the device alone has. */
     static DeviceVectors alone(KernelLibrary library, ParameterTable table) {
-        DeviceVectors vectors = new DeviceVectors(library, table, null);
+        DeviceVectors vectors = new DeviceVectors(library, table, null, false);
         for (FlatVector vector : table.vectors()) {
             vectors.vectors[vector.ordinal()] =
                     vectors.scope.own(library.memory().zeros(vector.length()));
         }
         return vectors;
+    }
+
+    /** A bf16 copy of these fp32 vectors, which the device alone has. */
+    DeviceVectors narrowed() {
+        DeviceVectors copy = new DeviceVectors(library, table, null, false);
+        copy.aloneType = DType.BF16;
+        Arrays.setAll(copy.vectors, v -> copy.scope.own(library.kernel("narrow").call(vectors[v])));
+        return copy;
     }
 
     /** The host's memory that these tensors are of; null if the device alone has them. */
@@ -85,7 +101,7 @@ public final class DeviceVectors implements AutoCloseable {
     public long bytes() {
         return table.vectors().stream()
                 .mapToLong(
-                        vector -> vector.length() * (host == null ? DType.F32 : host.dtype(vector.ordinal())).bytes())
+                        vector -> vector.length() * (host == null ? aloneType : host.dtype(vector.ordinal())).bytes())
                 .sum();
     }
 
@@ -131,7 +147,7 @@ public final class DeviceVectors implements AutoCloseable {
         }
     }
 
-    /** Adds a section of {@code other}, element by element in fp32. */
+    /** Adds a section of {@code other}, which has the same element type and location. The sum is rounded to that type. */
     public void add(DeviceVectors other, int section) {
         for (FlatVector vector : vectors(section)) {
             library.kernel("add_into").run(vectors[vector.ordinal()], other.vectors[vector.ordinal()]);
@@ -147,7 +163,11 @@ public final class DeviceVectors implements AutoCloseable {
         }
     }
 
-    private List<FlatVector> vectors(int section) {
+    DeviceTensor tensor(FlatVector vector) {
+        return vectors[vector.ordinal()];
+    }
+
+    List<FlatVector> vectors(int section) {
         return table.vectors().stream()
                 .filter(vector -> vector.section() == section)
                 .toList();

@@ -9,31 +9,41 @@ import org.steelworks.core.spec.TrainSpec;
  * on top.
  *
  * @param weights what forward and backward read, and those that the run began with where each step compares with them
- * @param gradients the leaf in work and the partial sums of the leaf tree
+ * @param gradients the leaf in work, and the partial sums of the leaf tree unless they are on the host
  * @param activations of one micro-batch, at their peak, or keys and values of the answers that the model writes
+ * @param sumsOnHost whether each leaf is copied to the host and added there; the bits are the same
  */
-public record DevicePlan(long weights, long gradients, long activations) {
+public record DevicePlan(long weights, long gradients, long activations, boolean sumsOnHost) {
     private static final int FP32 = 4;
+    /** Partial sums stay on a device up to this share of its memory. The rest is for libraries, fragments and errors of the estimate. */
+    private static final double MAX_SHARE = 0.8;
 
     /**
-     * @param workers that share the leaves
+     * @param leaves that this worker computes in a step
      * @param length positions of a sequence
      * @param objective null for plain text
      * @param headChunkRows rows of logits that exist at a time
+     * @param memory bytes that the device has for the run; 0 gives the least that a worker needs
      */
     public static DevicePlan of(
             ParameterTable table,
             TrainSpec train,
-            int workers,
+            int leaves,
             int length,
             ObjectiveSpec objective,
-            int headChunkRows) {
+            int headChunkRows,
+            long memory) {
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
         long weights = PassShape.computeWeights(table, train) + shape.reference(table, train);
-        long leaves = (train.leaves() + (long) workers - 1) / workers;
-        long gradients = table.elements() * FP32 * (1 + MemoryPlan.partialSums(leaves));
-        long activations = new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak();
-        return new DevicePlan(weights, gradients, Math.max(activations, shape.answers(table.spec())));
+        long activations = Math.max(
+                new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
+                shape.answers(table.spec()));
+        int element = train.reduceDtype().dtype().bytes();
+        // a leaf is rounded on the device, one vector at a time
+        long leaf = table.elements() * FP32 + (element < FP32 ? table.longestVector() * element : 0);
+        long sums = table.elements() * element * MemoryPlan.partialSums(leaves);
+        boolean onHost = leaves == 1 || weights + leaf + sums + activations > MAX_SHARE * memory;
+        return new DevicePlan(weights, onHost ? leaf : leaf + sums, activations, onHost);
     }
 
     /** All parts. */

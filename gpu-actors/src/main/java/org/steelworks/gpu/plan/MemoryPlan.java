@@ -2,6 +2,7 @@ package org.steelworks.gpu.plan;
 
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -88,19 +89,59 @@ public record MemoryPlan(
                         new ActivationPlan(table.spec(), train, shape, headChunkRows, widened).peak(),
                         shape.answers(table.spec()))
                 : 0;
-        long gradients = host ? 1 + partialSums(leaves) : mostRoots(train.leaves(), workers);
+        int element = train.reduceDtype().dtype().bytes();
+        long gradients;
+        if (!host) {
+            gradients = elements * element * mostRoots(train.leaves(), workers);
+        } else if (element == FP32) {
+            gradients = elements * FP32 * (1 + partialSums(leaves));
+        } else {
+            gradients = elements * FP32 + hostSums(table, train, workers);
+        }
         long readByOthers = replicas > 1 ? elements / workers : 0;
         return new MemoryPlan(
                 held * FP32,
                 apart,
-                (elements * gradients + readByOthers) * FP32,
-                elements / workers * (workers - 1 + replicas - 1) * FP32,
+                gradients + readByOthers * element,
+                elements / workers * (workers - 1 + replicas - 1) * element,
                 shape.reference(table, train),
                 held * FP32 * 2,
                 snapshots(table),
                 activations,
                 (long) (activations * FRAGMENTS),
                 PROCESS);
+    }
+
+    /** This plan of a GPU's worker, with {@linkplain DevicePlan#sumsOnHost() the partial sums on the host}. */
+    public MemoryPlan withSumsOnHost(ParameterTable table, TrainSpec train, int workers) {
+        long roots = table.elements() * train.reduceDtype().dtype().bytes() * mostRoots(train.leaves(), workers);
+        return new MemoryPlan(
+                masterWeights,
+                computeWeights,
+                gradients - roots + hostSums(table, train, workers),
+                inbox,
+                reference,
+                moments,
+                snapshots,
+                activations,
+                fragments,
+                process);
+    }
+
+    /** Peak bytes of a member's finished roots, the partial sums of its next root, and the vector that is being added. */
+    private static long hostSums(ParameterTable table, TrainSpec train, int workers) {
+        LeafTree tree = new LeafTree(train.leaves());
+        int most = 0;
+        for (LeafRange range :
+                RankPlan.of(train.leaves(), Math.min(workers, train.leaves())).ranges()) {
+            int finished = 0;
+            for (LeafTree.Node root : tree.roots(range)) {
+                most = Math.max(most, finished + Math.max(1, partialSums(tree.end(root) - root.first())));
+                finished++;
+            }
+        }
+        long staging = workers < train.leaves() ? table.longestVector() : 0;
+        return (table.elements() * most + staging) * train.reduceDtype().dtype().bytes();
     }
 
     /** Subtree roots of the member that has the most of them. */

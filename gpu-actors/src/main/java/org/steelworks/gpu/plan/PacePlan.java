@@ -4,6 +4,7 @@ import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 
 /**
  * How fast a run will be, carried over from steps of small models of the same shape that were measured. A step is taken to be
@@ -19,8 +20,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
     /** Share of a training pass that is its forward pass. */
     private static final double FORWARD = 1.0 / 3;
 
-    /** A bf16 weight up and an fp32 gradient down, at an assumed 25 GB/s. */
-    private static final double PCIE_SECONDS_PER_PARAMETER = 6 / 25e9;
+    /** Assumed. In each step, bf16 weights go to the GPU and a gradient comes back. */
+    private static final double PCIE_BYTES_PER_SECOND = 25e9;
 
     /**
      * The small models: each is the run's model with that many layers and that vocabulary.
@@ -118,7 +119,8 @@ public record PacePlan(double stepSeconds, double tokensPerSecond, double valida
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double held = (1.0 + replicas) / (2.0 * workers);
         // what a worker does not update, it still copies to and from its GPU
-        double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * PCIE_SECONDS_PER_PARAMETER : 0;
+        int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
+        double copied = train.device() == TrainSpec.Device.CUDA ? (1 - held) * bytes / PCIE_BYTES_PER_SECOND : 0;
         double update = (parameter * held + copied) * parameters(model, model.layers(), model.vocabSize());
         double step = (leaves * train.accumulate() * microBatch + update) / share;
 

@@ -43,9 +43,10 @@ public record TrafficPlan(long gradients, long results, long all) {
             int b = bucket.ordinal();
             int primary = generation.primary(b);
             long fp32 = (long) bucket.length() * FP32;
+            long sum = (long) bucket.length() * train.reduceDtype().dtype().bytes();
             boolean narrowed = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
-            exchange.gathered(b).forEach(root -> count(gradients, machines, root.from(), primary, fp32));
-            exchange.reducedTo(primary, b).forEach(to -> count(results, machines, primary, to, fp32));
+            exchange.gathered(b).forEach(root -> count(gradients, machines, root.from(), primary, sum));
+            exchange.reducedTo(primary, b).forEach(to -> count(results, machines, primary, to, sum));
             exchange.weightsTo(primary, b)
                     .forEach(to ->
                             count(results, machines, primary, to, narrowed ? (long) bucket.length() * BF16 : fp32));

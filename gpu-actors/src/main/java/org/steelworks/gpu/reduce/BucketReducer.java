@@ -17,6 +17,7 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
 
 /**
  * Finishes the leaf tree of a bucket from all members' subtree roots and divides once by the number of leaves. A bucket is
@@ -24,15 +25,14 @@ import org.steelworks.core.tensor.AlignedBuffers;
  * one, where the result takes its memory. One caller at a time, which the other threads help.
  */
 public final class BucketReducer implements AutoCloseable {
-    private static final int PART_BYTES = GradientMean.PART * Float.BYTES;
-
     /** What the members need to know of a reduced bucket. */
     public record Reduced(double square, Digest128 digest) {}
 
     private final LeafTree tree;
     private final RootMemory roots;
     private final ReducedMemory reduced;
-    private final GradientMean mean;
+    private final SumArithmetic mean;
+    private final int partBytes;
     private final ReduceThreads crew;
     /** Memory for the sum of a part; what a thread needs at a time stays in its second cache. */
     private final ThreadLocal<Deque<ByteBuffer>> spareSums = ThreadLocal.withInitial(ArrayDeque::new);
@@ -45,7 +45,8 @@ public final class BucketReducer implements AutoCloseable {
         this.tree = tree;
         this.roots = roots;
         this.reduced = reduced;
-        this.mean = new GradientMean(tree.leaves());
+        this.mean = roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
+        this.partBytes = GradientMean.PART * roots.dtype().bytes();
         this.crew = new ReduceThreads(threads);
     }
 
@@ -111,8 +112,8 @@ public final class BucketReducer implements AutoCloseable {
         return new Reduced(square, digest.digest());
     }
 
-    private static int parts(ByteBuffer bucket) {
-        return (bucket.capacity() + PART_BYTES - 1) / PART_BYTES;
+    private int parts(ByteBuffer bucket) {
+        return (bucket.capacity() + partBytes - 1) / partBytes;
     }
 
     private double reducePart(Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
@@ -121,7 +122,7 @@ public final class BucketReducer implements AutoCloseable {
 
     private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> values, ByteBuffer out, int part) {
         addPart(node, values, part, (sum, last) -> {
-            GradientMean.add(part(out, part), sum, last);
+            mean.add(part(out, part), sum, last);
             return out;
         });
     }
@@ -143,9 +144,9 @@ public final class BucketReducer implements AutoCloseable {
         }
     }
 
-    private static ByteBuffer part(ByteBuffer whole, int part) {
-        int from = part * PART_BYTES;
-        return whole.slice(from, Math.min(PART_BYTES, whole.capacity() - from)).order(whole.order());
+    private ByteBuffer part(ByteBuffer whole, int part) {
+        int from = part * partBytes;
+        return whole.slice(from, Math.min(partBytes, whole.capacity() - from)).order(whole.order());
     }
 
     @Override
@@ -154,7 +155,7 @@ public final class BucketReducer implements AutoCloseable {
     }
 
     /** Makes all additions of a part but the last, which is made together with the division. */
-    private static final class Additions {
+    private final class Additions {
         /** Memory for sums that is not in use. */
         private final Deque<ByteBuffer> spare;
         /** Memory of sums that are still needed, by identity. */
@@ -176,13 +177,13 @@ public final class BucketReducer implements AutoCloseable {
                 return value;
             }
             ByteBuffer sum = sums.containsKey(value) ? value : take(value.remaining());
-            GradientMean.add(sum, value, addend);
+            mean.add(sum, value, addend);
             giveBack(addend);
             return sum;
         }
 
         private ByteBuffer take(int bytes) {
-            ByteBuffer memory = spare.isEmpty() ? AlignedBuffers.allocate(PART_BYTES) : spare.pop();
+            ByteBuffer memory = spare.isEmpty() ? AlignedBuffers.allocate(partBytes) : spare.pop();
             ByteBuffer sum = memory.slice(0, bytes).order(memory.order());
             sums.put(sum, memory);
             return sum;

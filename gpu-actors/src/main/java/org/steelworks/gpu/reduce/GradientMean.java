@@ -15,7 +15,7 @@ import org.agrona.UnsafeApi;
  * loses digits in fp32: four sums, of the elements whose index modulo four is the same, are added pairwise at the end of a part. So
  * the bits depend on neither threads nor the width of a processor's vectors. Any thread.
  */
-public final class GradientMean {
+public final class GradientMean implements SumArithmetic {
     /** Elements of which squares are added at once. Those of a sum, its two sides and the result fit the second cache. */
     public static final int PART = 65_536;
 
@@ -48,8 +48,8 @@ public final class GradientMean {
         this.factor = Integer.bitCount(divisor) == 1 ? 1f / divisor : 0;
     }
 
-    /** destination = x + addend, element by element; the destination may be one of the others. */
-    public static void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
+    @Override
+    public void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
         requireEqual(destination, x);
         requireEqual(destination, addend);
         long to = address(destination);
@@ -72,6 +72,7 @@ public final class GradientMean {
      *     multiple of {@link #PART} long, it makes no difference where a bucket is cut
      * @return {@code squares} and those of the destination; not finite exactly where an element is not
      */
+    @Override
     public double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
         requireEqual(destination, x);
         boolean alone = !addend.hasRemaining();
@@ -101,7 +102,7 @@ public final class GradientMean {
         Reference.reachabilityFence(addend);
     }
 
-    private static void requireEqual(ByteBuffer one, ByteBuffer other) {
+    static void requireEqual(ByteBuffer one, ByteBuffer other) {
         if (one.remaining() != other.remaining() || !one.isDirect() || !other.isDirect()) {
             throw new IllegalArgumentException("ranges must be direct and equally long, not " + one + " and " + other);
         }

@@ -8,7 +8,6 @@ import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
-import org.steelworks.core.tensor.DType;
 
 /**
  * Where the reduced gradient of each bucket lies until its step is applied: in the memory of this member's first own root, in
@@ -82,7 +81,7 @@ public final class ReducedMemory implements AutoCloseable {
     }
 
     private long bytesOf(int bucket) {
-        return (long) buckets.bucket(bucket).length() * DType.F32.bytes();
+        return (long) buckets.bucket(bucket).length() * roots.dtype().bytes();
     }
 
     /** Where the bytes of a bucket that comes from its primary belong; null before this worker's first step. */

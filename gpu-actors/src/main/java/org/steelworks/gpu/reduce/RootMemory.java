@@ -29,6 +29,7 @@ public final class RootMemory {
     private record Place(int bucket, LeafTree.Node node) {}
 
     private final BucketPlan buckets;
+    private final DType dtype;
     private final BufferSource source;
     private final Map<LeafTree.Node, FlatVectors> own = new ConcurrentHashMap<>();
     private final Map<Place, ByteBuffer> inbox = new HashMap<>();
@@ -38,15 +39,29 @@ public final class RootMemory {
 
     private volatile FlatVectors first;
 
-    /** @param source of the memory of whole gradients */
-    public RootMemory(BucketPlan buckets, BufferSource source) {
+    /**
+     * @param dtype of roots and reduced buckets
+     * @param source of the memory of whole gradients
+     */
+    public RootMemory(BucketPlan buckets, DType dtype, BufferSource source) {
         this.buckets = buckets;
+        this.dtype = dtype;
         this.source = source;
+    }
+
+    /** Element type of roots and reduced buckets. */
+    public DType dtype() {
+        return dtype;
+    }
+
+    /** Bytes of one bucket of a root or of the reduced gradient. */
+    public int bytesOf(int bucket) {
+        return buckets.bucket(bucket).length() * dtype.bytes();
     }
 
     /** Zeroed memory for a gradient that may become an own root. */
     public FlatVectors newGradient(ParameterTable table) {
-        return FlatVectors.zeros(table, DType.F32, source);
+        return FlatVectors.uniform(table, dtype, source);
     }
 
     /** Keeps an own root. */
@@ -101,7 +116,7 @@ public final class RootMemory {
     }
 
     private ByteBuffer allocate(Place place) {
-        return AlignedBuffers.allocate(DType.F32, buckets.bucket(place.bucket).length());
+        return AlignedBuffers.allocate(bytesOf(place.bucket));
     }
 
     /** Keeps where an arriving root can be copied from, in place of its bytes. */

@@ -54,6 +54,13 @@ public final class CudaDriver {
         return bytes[0];
     }
 
+    /** Bytes that no process uses. libtorch must have used the GPU on this thread, so that the thread has a context. */
+    static long freeBytes() {
+        long[] free = new long[1];
+        require("cuMemGetInfo_v2", free, new long[1]);
+        return free[0];
+    }
+
     /** The newest CUDA version that the driver supports, such as {@code 12.8}. */
     public static String driverVersion() {
         int[] version = new int[1];

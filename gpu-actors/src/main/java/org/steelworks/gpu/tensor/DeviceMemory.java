@@ -116,6 +116,11 @@ public final class DeviceMemory implements AutoCloseable {
         return new DeviceTensor(this, array);
     }
 
+    /** Bytes of a GPU that no process uses. A CPU has no limit of its own. */
+    public long freeBytes() {
+        return placement == Placement.CUDA ? CudaDriver.freeBytes() : Long.MAX_VALUE;
+    }
+
     /** Tensors made and not closed. */
     public long openTensors() {
         return open;

@@ -22,18 +22,25 @@ import org.steelworks.core.tensor.HostTensor;
 
 /**
  * One buffer per flat vector of a model, in order of the vectors: weights, a gradient or a moment. All are fp32, but the
- * matrices that bf16-mixed computes with may be bf16. Buffers are aligned and direct, so kernels, the network and files
+ * matrices that bf16-mixed computes with may be bf16, and so may a whole gradient sum.
+ * Buffers are aligned and direct, so kernels, the network and files
  * work on the same memory. Not thread-safe: the caller says who writes when.
  */
 public final class FlatVectors {
     private final ParameterTable table;
     private final List<ByteBuffer> buffers;
     private final DType matrices;
+    private final DType others;
 
     private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrices) {
+        this(table, buffers, matrices, DType.F32);
+    }
+
+    private FlatVectors(ParameterTable table, List<ByteBuffer> buffers, DType matrices, DType others) {
         this.table = table;
         this.buffers = buffers;
         this.matrices = matrices;
+        this.others = others;
     }
 
     /** Zeroed fp32 buffers. */
@@ -58,6 +65,14 @@ public final class FlatVectors {
                     vector.length(), (long) type(vector, matrices).bytes())));
         }
         return new FlatVectors(table, buffers, matrices);
+    }
+
+    /** Zeroed buffers from {@code source} that all have one element type. */
+    public static FlatVectors uniform(ParameterTable table, DType dtype, BufferSource source) {
+        List<ByteBuffer> buffers = table.vectors().stream()
+                .map(vector -> source.allocate(vector.length() * dtype.bytes()))
+                .toList();
+        return new FlatVectors(table, buffers, dtype, dtype);
     }
 
     /**
@@ -166,7 +181,7 @@ public final class FlatVectors {
 
     /** Element type of a vector. */
     public DType dtype(int vector) {
-        return type(table.vectors().get(vector), matrices);
+        return table.vectors().get(vector).kind() == VectorKind.MATMUL ? matrices : others;
     }
 
     /** The memory of all vectors, in their order; views with positions of their own. */

@@ -1,7 +1,6 @@
 package org.steelworks.gpu.train;
 
-import java.nio.ByteOrder;
-import java.nio.FloatBuffer;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,11 +20,12 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.LeafSums;
+import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
 import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SectionListener;
-import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -46,13 +46,14 @@ public final class LeafComputation implements AutoCloseable {
     private final LeafWork work;
 
     /**
+     * @param pool closed with this computation
      * @param weights of the run; loaded anew in each step, section by section
      * @param work what is made of the samples
      */
-    LeafComputation(SteelDecoder decoder, DeviceVectors weights, RootMemory roots, RunSetup setup, LeafWork work) {
+    LeafComputation(GradientPool pool, DeviceVectors weights, RootMemory roots, RunSetup setup, LeafWork work) {
         this.weights = weights;
         this.roots = roots;
-        this.pool = new GradientPool(decoder, roots);
+        this.pool = pool;
         this.train = setup.train();
         this.setup = setup;
         this.tree = new LeafTree(train.leaves());
@@ -62,11 +63,7 @@ public final class LeafComputation implements AutoCloseable {
 
     /** Takes the memory that any first step needs. */
     void reserve() {
-        pool.reserveHost();
-        pool.take();
-        if (train.leaves() > 1) {
-            pool.take();
-        }
+        pool.reserve(train.leaves());
     }
 
     /**
@@ -81,7 +78,7 @@ public final class LeafComputation implements AutoCloseable {
     public LeafSums run(
             long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
         roots.dropOwn();
-        pool.beginStep();
+        pool.beginStep(range.size());
         weights.stale();
         Pass pass = new Pass(step, range, tokens, cancelled, listener);
         for (int leaf = range.from(); leaf < range.to(); leaf++) {
@@ -98,24 +95,26 @@ public final class LeafComputation implements AutoCloseable {
      */
     SampleScore score(long number, int[] sample, float[] tokenLosses) {
         roots.dropOwn();
-        pool.beginStep();
-        DeviceVectors gradient = pool.take();
-        FlatVectors host = pool.host(gradient);
+        pool.beginStep(1);
+        DeviceVectors gradient = pool.takeLeaf();
+        DeviceVectors sum = pool.sumFor(gradient);
+        FlatVectors host = pool.host(sum);
         MicroBatchLoss found = work.run(
                 new long[] {number},
                 sample,
                 weights,
                 new GradientTarget(gradient, false, 1),
-                section -> gradient.store(section, host),
+                section -> {
+                    pool.move(gradient, sum, section, false);
+                    sum.store(section, host);
+                },
                 () -> false);
         double squares = 0;
         for (FlatVector vector : host.table().vectors()) {
-            FloatBuffer values = host.bytes(vector.ordinal())
-                    .slice()
-                    .order(ByteOrder.LITTLE_ENDIAN)
-                    .asFloatBuffer();
+            ByteBuffer values = host.bytes(vector.ordinal());
+            boolean narrow = host.dtype(vector.ordinal()) == DType.BF16;
             for (int i = 0; i < vector.length(); i++) {
-                double value = values.get(i);
+                double value = narrow ? Bfloat16.value(values.getShort()) : values.getFloat();
                 squares += value * value;
             }
         }
@@ -200,10 +199,13 @@ public final class LeafComputation implements AutoCloseable {
         }
 
         void leaf(int leaf) {
-            DeviceVectors gradient = pool.take();
+            DeviceVectors gradient = pool.takeLeaf();
             List<DeviceVectors> sums = new ArrayList<>();
-            sums.add(gradient);
             LeafTree.Node root = climb(leaf, sums);
+            boolean adding = !sums.isEmpty();
+            if (!adding) {
+                sums.add(pool.sumFor(gradient));
+            }
             DeviceVectors last = sums.get(sums.size() - 1);
             FlatVectors sent = root == null ? null : pool.host(last);
             if (root != null) {
@@ -212,6 +214,7 @@ public final class LeafComputation implements AutoCloseable {
                 waiting.push(last);
             }
             compute(leaf, gradient, section -> {
+                pool.move(gradient, sums.get(0), section, adding);
                 for (int i = 1; i < sums.size(); i++) {
                     sums.get(i).add(sums.get(i - 1), section);
                 }
@@ -220,7 +223,14 @@ public final class LeafComputation implements AutoCloseable {
                     listener.onRoot(root, section);
                 }
             });
+            if (adding) {
+                pool.giveBack(gradient);
+            }
             sums.subList(0, sums.size() - 1).forEach(pool::giveBack);
+            if (root != null && last.host() == null) {
+                // the root is sent from its copy on the host
+                pool.giveBack(last);
+            }
         }
 
         /**

@@ -37,11 +37,14 @@ import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.model.SumTransfer;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.DecayPlan;
+import org.steelworks.gpu.optim.GradientWidening;
 import org.steelworks.gpu.optim.WeightNarrowing;
+import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
@@ -61,6 +64,7 @@ public final class RunDevice implements AutoCloseable {
 
     private final RunMemory memory;
     private final WeightNarrowing narrowing;
+    private final GradientWidening widening;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final SnapshotPins pins;
@@ -142,14 +146,16 @@ public final class RunDevice implements AutoCloseable {
         this.memory = new RunMemory(table, train.precision());
         this.pages = HostPages.of(compute.memory().placement());
         memory.computeWeights().buffers().forEach(pages::lock);
-        this.roots = new RootMemory(buckets, pages.locking(gradients));
+        DType sums = train.reduceDtype().dtype();
+        this.widening = new GradientWidening(host, sums);
+        this.roots = new RootMemory(buckets, sums, pages.locking(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.mirror(memory.computeWeights());
         this.judge = judge;
         this.reference = setup.needsStart() ? new ReferenceWeights(decoder, precision, gradients) : null;
-        this.leaves = new LeafComputation(decoder, weights, roots, setup, work(setup));
+        this.leaves = new LeafComputation(pool(setup), weights, roots, setup, work(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
         this.decay = DecayPlan.of(
@@ -190,6 +196,20 @@ public final class RunDevice implements AutoCloseable {
                             .hex());
         }
         return new Fingerprint(items);
+    }
+
+    /** Call before the weights are on the device, because the plan counts them. */
+    private GradientPool pool(RunSetup setup) {
+        ParameterTable table = decoder.table();
+        TrainSpec train = setup.train();
+        long free = compute.memory().freeBytes();
+        int rows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device());
+        return new GradientPool(
+                decoder,
+                roots,
+                new SumTransfer(compute, table, roots.dtype(), pages.locking(BufferSource.PRIVATE)),
+                count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), rows, free)
+                        .sumsOnHost());
     }
 
     private LeafWork work(RunSetup setup) {
@@ -345,8 +365,8 @@ public final class RunDevice implements AutoCloseable {
                 new AdamW.Step(decision.learningRate(), (float) decision.gradientScale(), decision.appliedSteps() - 1);
         for (int b : buckets) {
             pins.beforeUpdate(b);
-            AdamW.BucketState state =
-                    new AdamW.BucketState(memory.weight(b), reduced.bytes(b), memory.moment(b), memory.square(b));
+            AdamW.BucketState state = new AdamW.BucketState(
+                    memory.weight(b), widening.widen(reduced.bytes(b)), memory.moment(b), memory.square(b));
             adamW.apply(state, step, decay.runs(b));
             narrow(b);
             if (reduced.intact(b)) {

@@ -249,7 +249,7 @@ final class PeerExchange {
         BucketPlan buckets = work.memory().buckets();
         if (item.bucket() < 0
                 || item.bucket() >= buckets.size()
-                || totalLength != buckets.bucket(item.bucket()).length() * Float.BYTES
+                || totalLength != work.roots().bytesOf(item.bucket())
                 || !machine.claim(key.sender(), item)) {
             return false;
         }

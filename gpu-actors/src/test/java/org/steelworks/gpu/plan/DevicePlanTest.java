@@ -23,7 +23,8 @@ class DevicePlanTest {
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
     void shouldCountTheTensorsThatTheDeviceHas(TrainSpec.Precision precision) {
-        DevicePlan plan = DevicePlan.of(table, train(precision, TrainSpec.Device.CUDA), 2, 48, null, 256);
+        DevicePlan plan =
+                DevicePlan.of(table, train(precision, TrainSpec.Device.CUDA), 4, 48, null, 256, Long.MAX_VALUE);
 
         OnDevice.run(Placement.HOST_APART, library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);

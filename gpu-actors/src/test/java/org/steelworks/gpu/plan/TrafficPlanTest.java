@@ -38,6 +38,14 @@ class TrafficPlanTest {
     }
 
     @Test
+    void bf16SumsHalveGradientsButNotWeights() {
+        TrainSpec train = train(8).withReduceDtype(TrainSpec.ReduceDtype.BF16);
+
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).all()).isEqualTo(table.elements() * (2 + 2));
+        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).all()).isEqualTo(table.elements() * (2 + 4));
+    }
+
+    @Test
     void nothingLeavesASingleMachine() {
         assertThat(plan(8, 1, 4, 2)).isEqualTo(new TrafficPlan(0, 0, 0));
     }

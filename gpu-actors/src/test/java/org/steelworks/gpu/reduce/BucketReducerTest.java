@@ -21,6 +21,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.DType;
 
 class BucketReducerTest {
     /** Its embedding has more elements than a bucket. */
@@ -40,7 +41,7 @@ class BucketReducerTest {
     private List<Object> reduce(int threads) {
         LeafTree tree = new LeafTree(4);
         List<LeafRange> ranges = new ArrayList<>();
-        RootMemory roots = new RootMemory(buckets, BufferSource.PRIVATE);
+        RootMemory roots = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
         ReadableSource others = new ReadableSource();
         SplittableRandom random = new SplittableRandom(3);
         for (int member = 0; member < 4; member++) {
@@ -82,7 +83,7 @@ class BucketReducerTest {
         LeafTree tree = new LeafTree(members);
         List<LeafRange> ranges = new ArrayList<>();
         ReadableSource source = new ReadableSource();
-        RootMemory roots = new RootMemory(buckets, source);
+        RootMemory roots = new RootMemory(buckets, DType.F32, source);
         int length = buckets.bucket(0).length();
         for (int member = 0; member < members; member++) {
             ranges.add(new LeafRange(member, member + 1));

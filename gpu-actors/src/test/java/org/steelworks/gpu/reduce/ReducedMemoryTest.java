@@ -10,6 +10,7 @@ import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.TinyModels;
 
 class ReducedMemoryTest {
@@ -19,7 +20,7 @@ class ReducedMemoryTest {
     private final ParameterTable table = TinyModels.raw();
     private final BucketPlan buckets = BucketPlan.of(table);
     private final ReadableSource source = new ReadableSource();
-    private final RootMemory roots = new RootMemory(buckets, source);
+    private final RootMemory roots = new RootMemory(buckets, DType.F32, source);
     private final ReducedMemory reduced = new ReducedMemory(buckets, roots, source);
 
     @BeforeEach
@@ -114,7 +115,7 @@ class ReducedMemoryTest {
 
     @Test
     void thereIsNoFurtherMemoryWhereOthersCannotReadTheRoots() {
-        RootMemory own = new RootMemory(buckets, BufferSource.PRIVATE);
+        RootMemory own = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
         own.keepOwn(ROOT, own.newGradient(table));
         ReducedMemory there = new ReducedMemory(buckets, own, BufferSource.PRIVATE);
         there.enterGeneration(bucket(B));

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.tensor.FlatVectors;
 
@@ -17,7 +18,7 @@ class RootMemoryTest {
 
     private final ParameterTable table = TinyModels.raw();
     private final ReadableSource source = new ReadableSource();
-    private final RootMemory roots = new RootMemory(BucketPlan.of(table), source);
+    private final RootMemory roots = new RootMemory(BucketPlan.of(table), DType.F32, source);
 
     @Test
     void gradientsAloneLieWhereOthersCanReadThem() {

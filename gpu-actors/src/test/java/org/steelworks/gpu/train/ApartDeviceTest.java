@@ -169,7 +169,7 @@ class ApartDeviceTest {
         return ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
     }
 
-    private static int[] blocks(RunSetup setup, int step, int leaf, int sequences) {
+    static int[] blocks(RunSetup setup, int step, int leaf, int sequences) {
         SplittableRandom random = new SplittableRandom(step * 100L + leaf);
         return IntStream.range(0, sequences * (LENGTH + 1))
                 .map(i -> random.nextInt(setup.model().vocabSize()))

@@ -17,9 +17,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.KernelException;
-import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.NetworkPlan;
@@ -28,7 +26,6 @@ import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.ops.jobs.finetune.ExampleCount;
@@ -38,6 +35,7 @@ import org.steelworks.ops.jobs.machine.MachineFacts;
 import org.steelworks.ops.jobs.plan.Layout;
 import org.steelworks.ops.jobs.plan.PaceProbe;
 import org.steelworks.ops.jobs.plan.TransportProbe;
+import org.steelworks.ops.jobs.plan.WorkerNeeds;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.node.wiring.RecipeFiles;
@@ -58,6 +56,8 @@ import picocli.CommandLine.TypeConversionException;
 public final class PlanCommand implements Callable<Integer> {
     /** Weights and two moments, fp32. */
     private static final int STATE_BYTES = 12;
+    /** A spare is recommended if the loss of a worker multiplies the busiest worker's leaves by this much. */
+    private static final double SPARE_FROM = 1.5;
 
     @Spec
     private CommandSpec spec;
@@ -160,6 +160,9 @@ public final class PlanCommand implements Callable<Integer> {
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
         List<String> misfits = misfits(plan, layout.onHost());
         misfits.forEach(misfit -> spec.commandLine().getErr().println("does not fit: " + misfit));
+        if (misfits.isEmpty()) {
+            warnOfLoss(plan, layout);
+        }
         if (!missing.isEmpty()) {
             return CommandFailure.USAGE;
         }
@@ -175,15 +178,33 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
+    /** @param each JSON pointer to the bytes of one worker */
+    private static long hostBytes(ObjectNode plan, String each, int workers) {
+        JsonNode memory = plan.path("memory_per_worker");
+        // workers of a machine have the reference in common
+        long common = memory.path("reference").asLong()
+                + memory.path("frozen_weights").asLong();
+        return plan.at(each).asLong() * workers - common * (workers - 1);
+    }
+
+    /** The remaining workers take over the optimizer state and the leaves of a lost one. */
+    private void warnOfLoss(ObjectNode plan, Layout layout) {
+        int here = Math.min(layout.onHost(), layout.workers() - 1);
+        long needed = hostBytes(plan, "/one_worker_fewer/memory_bytes", here);
+        long available = MachineFacts.read().memoryBytes();
+        if (here > 0 && needed > available && plan.has("pace")) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: after the loss of a worker, those on this machine need up to "
+                            + PlanText.size(needed) + ", and it has " + PlanText.size(available)
+                            + "; keep a spare worker in the cluster");
+        }
+    }
+
     /** @param here workers on this machine */
     private static List<String> misfits(ObjectNode plan, int here) {
         List<String> misfits = new ArrayList<>();
-        JsonNode memory = plan.path("memory_per_worker");
-        // workers of a machine have the reference in common
-        long needed = memory.path("total").asLong() * here
-                - (memory.path("reference").asLong()
-                                + memory.path("frozen_weights").asLong())
-                        * (here - 1);
+        long needed = hostBytes(plan, "/memory_per_worker/total", here);
         long available = MachineFacts.read().memoryBytes();
         // a machine that lacks the recipe's device is not the one that will train
         if (needed > available && plan.has("pace")) {
@@ -218,16 +239,9 @@ public final class PlanCommand implements Callable<Integer> {
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
-        MemoryPlan memory = MemoryPlan.of(
-                table,
-                train,
-                workers,
-                replicas,
-                workload.longest(),
-                run.objective(),
-                SteelDecoder.headChunkRows(
-                        run.model().spec().vocabSize(), run.train().device()),
-                !DeviceFacts.multipliesBfloat16(Placement.of(run.train().device())));
+        OptionalLong gpu = train.device() == TrainSpec.Device.CUDA ? deviceMemory() : OptionalLong.empty();
+        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.longest(), gpu.orElse(0));
+        MemoryPlan memory = needs.host();
         ObjectNode plan = JsonNodeFactory.instance.objectNode();
         plan.put("parameters", table.base().elements());
         if (table.spec().hasLora()) {
@@ -259,20 +273,18 @@ public final class PlanCommand implements Callable<Integer> {
                 .put("process", memory.process())
                 .put("total", memory.total());
         if (train.device() == TrainSpec.Device.CUDA) {
-            DevicePlan device = DevicePlan.of(
-                    table,
-                    train,
-                    workers,
-                    workload.longest(),
-                    run.objective(),
-                    SteelDecoder.headChunkRows(
-                            run.model().spec().vocabSize(), run.train().device()));
+            DevicePlan device = needs.device();
             plan.putObject("device_memory_per_worker")
                     .put("weights", device.weights())
                     .put("gradients", device.gradients())
                     .put("activations", device.activations())
                     .put("total", device.total());
-            deviceMemory().ifPresent(bytes -> plan.put("device_memory_bytes", bytes));
+            gpu.ifPresent(bytes -> plan.put("device_memory_bytes", bytes));
+            plan.put("partial_sums_on_host", needs.offloadsSums());
+        }
+        plan.put("leaves_per_worker", needs.leaves());
+        if (workers > 1) {
+            oneFewer(plan, workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), gpu.orElse(0)));
         }
         long checkpoint = table.elements() * STATE_BYTES;
         NetworkPlan network = machines > 1 ? network(plan, run, layout) : null;
@@ -316,6 +328,21 @@ public final class PlanCommand implements Callable<Integer> {
         return plan;
     }
 
+    /** Adds what the loss of a worker changes. */
+    private static void oneFewer(ObjectNode plan, int workers, WorkerNeeds before, WorkerNeeds after) {
+        ObjectNode fewer = plan.putObject("one_worker_fewer")
+                .put("workers", workers - 1)
+                .put("leaves_per_worker", after.leaves())
+                .put("memory_bytes", after.host().total())
+                .put(
+                        "spare_recommended",
+                        after.leaves() >= SPARE_FROM * before.leaves()
+                                || (after.offloadsSums() && !before.offloadsSums()));
+        if (after.device() != null) {
+            fewer.put("device_memory_bytes", after.device().total()).put("partial_sums_on_host", after.offloadsSums());
+        }
+    }
+
     private OptionalLong deviceMemory() {
         if (gpuMemory != null) {
             return OptionalLong.of((long) (gpuMemory * (1L << 30)));
@@ -332,6 +359,7 @@ public final class PlanCommand implements Callable<Integer> {
         TrafficPlan traffic = layout.traffic(run);
         plan.putObject("network")
                 .put("machines", machines)
+                .put("reduce_dtype", run.train().reduceDtype().key())
                 .put("link_bytes_per_second", link.bytesPerSecond())
                 .put("data_plane_bytes_per_second", network.dataPlaneBytesPerSecond())
                 .put("gradient_bytes", traffic.gradients())

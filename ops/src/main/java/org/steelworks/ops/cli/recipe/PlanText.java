@@ -41,6 +41,15 @@ final class PlanText {
             printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
             JsonNode has = plan.path("device_memory_bytes");
             row(out, "  the GPU has", has.isMissingNode() ? "unknown here; use --gpu-memory" : size(has.asLong()));
+            if (plan.path("partial_sums_on_host").asBoolean()) {
+                row(out, "  partial sums", "on the host; a GPU with room for them adds them itself, which is faster");
+            }
+        }
+        if (plan.has("one_worker_fewer")) {
+            printOneFewer(
+                    out,
+                    plan.path("one_worker_fewer"),
+                    plan.path("leaves_per_worker").asInt());
         }
         if (plan.has("network")) {
             printNetwork(out, plan.path("network"));
@@ -56,6 +65,25 @@ final class PlanText {
                         + size(plan.path("checkpoints_bytes").asLong()) + " with those that are kept");
     }
 
+    private static void printOneFewer(PrintWriter out, JsonNode fewer, int leavesBefore) {
+        String device = fewer.has("device_memory_bytes")
+                ? " and " + size(fewer.path("device_memory_bytes").asLong()) + " on its GPU"
+                : "";
+        row(
+                out,
+                "one worker fewer",
+                "a worker needs " + size(fewer.path("memory_bytes").asLong()) + device
+                        + (fewer.path("partial_sums_on_host").asBoolean() ? ", with partial sums on the host" : ""));
+        if (fewer.path("spare_recommended").asBoolean()) {
+            row(
+                    out,
+                    "",
+                    "The busiest worker would compute "
+                            + fewer.path("leaves_per_worker").asInt() + " leaves instead of " + leavesBefore
+                            + ". Keep a spare worker in the cluster.");
+        }
+    }
+
     private static void printNetwork(PrintWriter out, JsonNode network) {
         long busiest = network.path("gradient_bytes").asLong()
                 + network.path("result_bytes").asLong();
@@ -68,6 +96,9 @@ final class PlanText {
                         + network.path("machines").asInt()
                         + " machines: " + duration(network.path("step_seconds").asDouble()) + " at "
                         + new LinkRate(Math.round(link * Byte.SIZE)));
+        if (network.path("reduce_dtype").asText().equals("fp32")) {
+            row(out, "", "train.reduce_dtype: bf16 would halve the bytes of the gradients.");
+        }
         row(
                 out,
                 "data plane",

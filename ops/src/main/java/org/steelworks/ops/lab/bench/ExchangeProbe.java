@@ -33,6 +33,7 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.reduce.BucketReducer;
@@ -122,7 +123,7 @@ public final class ExchangeProbe implements AutoCloseable {
                 LinkFaults.NONE,
                 SystemNanoClock.INSTANCE,
                 aeron.idleStrategy()));
-        this.roots = new RootMemory(buckets, plane.memory());
+        this.roots = new RootMemory(buckets, DType.F32, plane.memory());
         this.reduced = new ReducedMemory(buckets, roots, plane.memory());
         reduced.enterGeneration(readers(settings.inboxes().get(me).udp().isEmpty()));
         this.gradient = roots.newGradient(table);

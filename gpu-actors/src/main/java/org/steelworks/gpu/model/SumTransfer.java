@@ -1,0 +1,72 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/**
+ * Moves the fp32 gradient of a leaf into a partial sum that is bf16, or on the host, or both. The leaf is rounded before it is added.
+ * Device thread only.
+ */
+public final class SumTransfer {
+    private final KernelLibrary library;
+    private final DType dtype;
+    private final BufferSource source;
+    private final long stagingBytes;
+    /** Holds one vector of a leaf while the host adds it; null until the first such addition. */
+    private ByteBuffer staging;
+
+    /**
+     * @param dtype of the sums
+     * @param source of host memory that the device copies to
+     */
+    public SumTransfer(KernelLibrary library, ParameterTable table, DType dtype, BufferSource source) {
+        this.library = library;
+        this.dtype = dtype;
+        this.source = source;
+        this.stagingBytes = table.longestVector() * dtype.bytes();
+    }
+
+    /** A sum in the given memory, which takes none of the device's. The caller closes it. */
+    public DeviceVectors sumOnHost(FlatVectors memory) {
+        return DeviceVectors.of(library, memory, true);
+    }
+
+    /** A bf16 sum on the device of {@code leaf}. The caller closes it. */
+    public DeviceVectors narrowSumLike(DeviceVectors leaf) {
+        return leaf.narrowed();
+    }
+
+    /** @param adding false overwrites the section of the sum, true adds to it */
+    public void move(DeviceVectors leaf, DeviceVectors sum, int section, boolean adding) {
+        for (FlatVector vector : leaf.vectors(section)) {
+            try (TensorScope scope = new TensorScope()) {
+                DeviceTensor values = leaf.tensor(vector);
+                // A GPU rounds first, so that half the bytes cross PCIe. On a CPU, the copy rounds.
+                if (dtype == DType.BF16 && !library.memory().placement().shared()) {
+                    values = scope.own(library.kernel("narrow").call(values));
+                }
+                if (adding && sum.host() != null) {
+                    DeviceTensor staged = scope.own(staging(vector));
+                    library.kernel("copy_into").run(staged, values);
+                    values = staged;
+                }
+                library.kernel(adding ? "add_into" : "copy_into").run(sum.tensor(vector), values);
+            }
+        }
+    }
+
+    private DeviceTensor staging(FlatVector vector) {
+        if (staging == null) {
+            staging = source.allocate(stagingBytes);
+        }
+        int bytes = Math.toIntExact(vector.length() * dtype.bytes());
+        return library.view(staging.slice(0, bytes).order(staging.order()), dtype, vector.length());
+    }
+}

@@ -1,0 +1,36 @@
+package org.steelworks.gpu.optim;
+
+import java.nio.ByteBuffer;
+import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+
+/** Gives the optimizer a reduced bucket as fp32, in host memory. Device thread only. */
+public final class GradientWidening {
+    private final KernelLibrary library;
+    private final DType dtype;
+    private final ByteBuffer memory;
+
+    /** @param dtype of reduced buckets */
+    public GradientWidening(KernelLibrary library, DType dtype) {
+        this.library = library;
+        this.dtype = dtype;
+        this.memory = AlignedBuffers.allocate(DType.F32, dtype == DType.F32 ? 0 : BucketPlan.MAX_ELEMENTS);
+    }
+
+    /** An fp32 bucket itself, or else an exact copy that is valid until the next call. */
+    public ByteBuffer widen(ByteBuffer bucket) {
+        if (dtype == DType.F32) {
+            return bucket;
+        }
+        int elements = bucket.remaining() / dtype.bytes();
+        ByteBuffer wide = memory.slice(0, elements * Float.BYTES).order(memory.order());
+        try (DeviceTensor to = library.view(wide, DType.F32, elements);
+                DeviceTensor from = library.view(bucket, dtype, elements)) {
+            library.kernel("copy_into").run(to, from);
+        }
+        return wide;
+    }
+}

@@ -1,0 +1,64 @@
+package org.steelworks.gpu.reduce;
+
+import java.nio.ByteBuffer;
+import org.steelworks.core.tensor.Bfloat16;
+
+/**
+ * Sums and means of bf16 gradients. Each operation is made in fp32 and rounded to nearest, ties to even, as PyTorch's bf16 operators
+ * do. A sum therefore has the same bits here and on a device.
+ */
+final class Bfloat16Mean implements SumArithmetic {
+    private static final ThreadLocal<Bfloat16Block> BLOCKS = ThreadLocal.withInitial(Bfloat16Block::new);
+
+    private final float divisor;
+
+    /** @param divisor number of leaves */
+    Bfloat16Mean(int divisor) {
+        this.divisor = divisor;
+    }
+
+    @Override
+    public void add(ByteBuffer destination, ByteBuffer x, ByteBuffer addend) {
+        GradientMean.requireEqual(destination, x);
+        GradientMean.requireEqual(destination, addend);
+        Bfloat16Block block = BLOCKS.get();
+        for (int from = 0; from < destination.remaining(); from += Bfloat16Block.BYTES) {
+            block.load(x, from);
+            block.add(addend, from);
+            block.store(destination, from);
+        }
+    }
+
+    @Override
+    public double into(ByteBuffer destination, ByteBuffer x, ByteBuffer addend, double squares) {
+        GradientMean.requireEqual(destination, x);
+        if (addend.hasRemaining()) {
+            GradientMean.requireEqual(destination, addend);
+        }
+        Bfloat16Block block = BLOCKS.get();
+        double sum = squares;
+        for (int from = 0; from < destination.remaining(); from += Bfloat16Block.BYTES) {
+            block.load(x, from);
+            if (addend.hasRemaining()) {
+                block.add(addend, from);
+            }
+            block.divide(divisor);
+            block.store(destination, from);
+            sum += block.squares();
+        }
+        if (Double.isNaN(sum)) {
+            unifyNaNs(destination);
+            return Double.NaN;
+        }
+        return sum;
+    }
+
+    /** Java, libtorch and CUDA give a NaN different bits, and the digest must not depend on which of them made a sum. */
+    private static void unifyNaNs(ByteBuffer range) {
+        for (int at = range.position(); at < range.limit(); at += Short.BYTES) {
+            if (Float.isNaN(Bfloat16.value(range.getShort(at)))) {
+                range.putShort(at, Bfloat16.of(Float.NaN));
+            }
+        }
+    }
+}

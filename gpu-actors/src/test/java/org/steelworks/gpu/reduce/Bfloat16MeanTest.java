@@ -1,0 +1,79 @@
+package org.steelworks.gpu.reduce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.util.function.IntUnaryOperator;
+import java.util.zip.CRC32;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.tensor.DeviceTensor;
+
+class Bfloat16MeanTest {
+    /** Odd, and no multiple of a block. */
+    private static final int ELEMENTS = 1_000_003;
+
+    /** Every bit pattern, with subnormal numbers, infinities and NaNs. */
+    private final ByteBuffer x = words(ELEMENTS, i -> i);
+    /** Of either sign and within a factor of 2^10 of x, so that sums have ties and cancel. */
+    private final ByteBuffer y = words(ELEMENTS, i -> i + i % 2557 - 1278 + i % 3 * 0x8000);
+
+    private final ByteBuffer result = words(ELEMENTS, i -> 0);
+
+    private static ByteBuffer words(int count, IntUnaryOperator bits) {
+        ByteBuffer words = AlignedBuffers.allocate(DType.BF16, count);
+        for (int i = 0; i < count; i++) {
+            words.putShort(2 * i, (short) bits.applyAsInt(i));
+        }
+        return words;
+    }
+
+    private static long crc(ByteBuffer bytes) {
+        CRC32 crc = new CRC32();
+        crc.update(bytes.duplicate());
+        return crc.getValue();
+    }
+
+    /** The checksums are those of {@code (x + y) / leaves} on bfloat16 tensors in PyTorch 2.7.1, with 0x7fc0 for each NaN. */
+    @ParameterizedTest
+    @CsvSource({"1, 2280409787", "7, 383486422", "64, 129765659", "1001, 2171702046"})
+    void shouldRoundAsPyTorchWhereverTheSumIsMade(int leaves, long expected) {
+        Bfloat16Mean mean = new Bfloat16Mean(leaves);
+
+        assertThat(mean.into(result, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0))
+                .isNaN();
+        assertThat(crc(result)).as("by the primary").isEqualTo(expected);
+
+        mean.add(result, x, y);
+        mean.into(result, result, GradientMean.NOTHING, 0);
+        assertThat(crc(result)).as("by a relay").isEqualTo(expected);
+
+        OnDevice.run(library -> {
+            try (DeviceTensor sum = library.view(x, DType.BF16, ELEMENTS);
+                    DeviceTensor addend = library.view(y, DType.BF16, ELEMENTS)) {
+                library.kernel("add_into").run(sum, addend);
+            }
+        });
+        mean.into(result, x, GradientMean.NOTHING, 0);
+        assertThat(crc(result)).as("by the device").isEqualTo(expected);
+    }
+
+    @Test
+    void shouldSquareTheRoundedMeanAndStayWithinTheRange() {
+        int count = 5001;
+        ByteBuffer ones = words(count + 2, i -> Bfloat16.of(1));
+        ByteBuffer range = ones.duplicate().order(ones.order()).position(2).limit(2 + 2 * count);
+
+        double squares = new Bfloat16Mean(3).into(range, range, GradientMean.NOTHING, 7);
+
+        double third = 171.0 / 512;
+        assertThat(squares).isEqualTo(7 + count * third * third);
+        assertThat(Bfloat16.value(ones.getShort(0))).isOne();
+        assertThat(Bfloat16.value(ones.getShort(2 + 2 * count))).isOne();
+    }
+}

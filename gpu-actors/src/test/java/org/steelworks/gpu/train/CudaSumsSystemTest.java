@@ -1,0 +1,88 @@
+package org.steelworks.gpu.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.StandIn;
+import org.steelworks.gpu.kernel.KernelLibrary;
+
+/** Where partial sums are kept, counted on the stand-in for a GPU. */
+@Tag("cuda")
+class CudaSumsSystemTest {
+    private static final int LEAVES = 4;
+    private static final int LENGTH = 8;
+    private static final ModelSpec MODEL = ModelSpec.builder()
+            .vocabSize(64)
+            .hiddenSize(512)
+            .layers(12)
+            .maxPositions(LENGTH)
+            .heads(8, 8)
+            .feedForward(FeedForwardSpec.swiGlu(2816))
+            .build();
+    private static final long ELEMENTS = ParameterTable.of(MODEL).elements();
+
+    @AfterEach
+    void restoreTheGpu() {
+        StandIn.configure(StandIn.H800, StandIn.MEMORY);
+    }
+
+    @ParameterizedTest
+    @EnumSource(TrainSpec.ReduceDtype.class)
+    void aGpuThatFitsOneLeafComputesMore(TrainSpec.ReduceDtype sums) {
+        long gradient = ELEMENTS * sums.dtype().bytes();
+        OnDevice.run(host -> {
+            long oneLeaf = (long) step(host, sums, 1).get("device bytes");
+
+            StandIn.Figures roomy = step(host, sums, LEAVES);
+            assertThat(roomy.get("locked bytes down")).as("only the root").isEqualTo((double) gradient);
+            assertThat(roomy.get("device bytes")).isGreaterThan((double) (oneLeaf + gradient));
+
+            StandIn.configure(StandIn.H800, oneLeaf + gradient / 2);
+            StandIn.Figures tight = step(host, sums, LEAVES);
+            assertThat(tight.get("locked bytes down")).as("each leaf").isEqualTo((double) LEAVES * gradient);
+        });
+    }
+
+    private static StandIn.Figures step(KernelLibrary host, TrainSpec.ReduceDtype sums, int leaves) {
+        TrainSpec like =
+                ApartDeviceTest.setup("tied", TrainSpec.Precision.BF16_MIXED).train();
+        TrainSpec train = new TrainSpec(
+                1,
+                LEAVES,
+                1,
+                1,
+                like.optimizer(),
+                like.schedule(),
+                like.precision(),
+                1,
+                -100,
+                like.loss(),
+                like.nonFinite(),
+                0,
+                0,
+                0,
+                TrainSpec.Device.CUDA,
+                List.of(),
+                sums);
+        RunSetup setup = new RunSetup(new RunId("cuda"), MODEL, train, LENGTH, "", "", 1, 0);
+        try (RunDevice device = RunDevice.open(host, setup, null, BufferSource.PRIVATE, null)) {
+            device.reserve();
+            StandIn.resetCounters();
+            device.compute(1, new LeafRange(0, leaves), leaf -> new int[LENGTH + 1], () -> false, RootListener.NONE);
+            return StandIn.figures();
+        }
+    }
+}
