@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Trains 30 M parameters on one, two and three lab machines, and compares the step times with steel plan. Needs root.
 
-    python bench/machines.py --work FOLDER [--steps 16] [--steel ./steel]
+    python bench/machines.py --work FOLDER [--steps 16] [--reduce-dtype bf16] [--steel ./steel]
 
 Each worker has one thread and 384 tokens per step, so the exchange of 120 MB of gradients is a large part of a step.
 One machine has two workers; otherwise each machine has one. The lab encrypts what crosses its network. Several
@@ -19,6 +19,7 @@ import struct
 import subprocess
 import sys
 import time
+from dataclasses import dataclass
 from pathlib import Path
 
 SEQUENCE = 128
@@ -40,6 +41,7 @@ train:
   global_batch: {batch}
   micro_batch: {micro_batch}
   precision: fp32
+  reduce_dtype: {reduce_dtype}
   ignore_index: 15999
   validate_every: 0
 checkpoint: {{every_steps: 1000000}}
@@ -47,14 +49,31 @@ cluster: {{workers: {{min: {workers}, max: {workers}}}}}
 """
 
 
-def write_job(folder: Path, workers: int) -> Path:
+@dataclass(frozen=True)
+class Case:
+    """`config` is the model. With `slow`, several machines also train at the limited rate."""
+
+    machines: int
+    workers: int
+    reduce_dtype: str
+    config: dict[str, object]
+    slow: bool
+
+
+def write_job(folder: Path, case: Case) -> Path:
     (folder / "shards").mkdir(parents=True)
     draw = random.Random(1)
     tokens = [draw.randrange(15999) for _ in range((SEQUENCE + 1) * 1000)]
     header = b"LITPKDS" + struct.pack("<QBQ", 1, 4, len(tokens))
     (folder / "shards/bench_process0_0000000000.bin").write_bytes(header + struct.pack(f"<{len(tokens)}i", *tokens))
-    (folder / "config.json").write_text(json.dumps(CONFIG), encoding="utf-8")
-    recipe = RECIPE.format(sequence=SEQUENCE, batch=MICRO_BATCH * workers, micro_batch=MICRO_BATCH, workers=workers)
+    (folder / "config.json").write_text(json.dumps(case.config), encoding="utf-8")
+    recipe = RECIPE.format(
+        sequence=SEQUENCE,
+        batch=MICRO_BATCH * case.workers,
+        micro_batch=MICRO_BATCH,
+        workers=case.workers,
+        reduce_dtype=case.reduce_dtype,
+    )
     (folder / "recipe.yaml").write_text(recipe, encoding="utf-8")
     return folder / "recipe.yaml"
 
@@ -86,8 +105,9 @@ def planned(steel: str, recipe: Path, machines: int, workers: int, link: str) ->
     return float(json.loads(plan)["pace"]["step_seconds"])
 
 
-def train(steel: str, work: Path, machines: int, workers: int, steps: int) -> dict[str, list[dict[str, float]]]:
+def train(steel: str, work: Path, case: Case, steps: int) -> dict[str, list[dict[str, float]]]:
     """The steps that count, by the link's rate."""
+    machines, workers = case.machines, case.workers
     folder = work / f"lab-{machines}"
     port = free_port()
     flags = os.environ.get("STEEL_JVM_FLAGS", "") + " -Dsteel.worker.threads=1"
@@ -101,11 +121,11 @@ def train(steel: str, work: Path, machines: int, workers: int, steps: int) -> di
             if not token:
                 sys.exit("steel lab up failed")
             disk = folder / "machines/machine-1"
-            submit = [steel, "submit", str(write_job(disk / "job", workers)), "--no-upload", f"--dir={disk}/run"]
+            submit = [steel, "submit", str(write_job(disk / "job", case)), "--no-upload", f"--dir={disk}/run"]
             access = [f"--cluster=http://127.0.0.1:{port}", f"--token-file={token}"]
             subprocess.run(submit + access, env=environment, stdout=sys.stderr, check=True)
             fast = {UNLIMITED: first_steps(disk / "run", steps)[steps // 2 : steps]}
-            if machines == 1:
+            if machines == 1 or not case.slow:
                 return fast
             for machine in range(2, machines + 1):  # the lab never limits its first machine
                 slow = [steel, "lab", "slow", str(machine), f"--rate={SLOW}", f"--dir={folder}"]
@@ -126,11 +146,13 @@ def main() -> None:
     parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
     parser.add_argument("--work", type=Path, required=True)
     parser.add_argument("--steps", type=int, default=16)
+    parser.add_argument("--reduce-dtype", choices=("fp32", "bf16"), default="fp32")
     a = parser.parse_args()
     work = a.work.resolve()
     for machines, workers in ((1, 2), (2, 2), (3, 3)):
         recipe = work / f"lab-{machines}/machines/machine-1/job/recipe.yaml"
-        for link, steps in train(a.steel, work, machines, workers, a.steps).items():
+        trained = train(a.steel, work, Case(machines, workers, a.reduce_dtype, CONFIG, slow=True), a.steps)
+        for link, steps in trained.items():
             seconds = statistics.median(step["seconds"] for step in steps)
             plan = planned(a.steel, recipe, machines, workers, link)
             case = {"machines": machines, "link": link, "last_step": steps[-1]["step"], "last_loss": steps[-1]["loss"]}

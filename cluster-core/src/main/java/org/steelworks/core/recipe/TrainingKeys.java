@@ -123,6 +123,12 @@ final class TrainingKeys {
                 TRAINING,
                 "Numeric precision of the forward and backward passes.");
         key(
+                "train.reduce_dtype",
+                choice(TrainSpec.ReduceDtype.values(), TrainSpec.ReduceDtype::key),
+                builtIn("fp32"),
+                TRAINING,
+                "Type in which gradients are summed and sent between workers. bf16 halves their bytes.");
+        key(
                 "train.seed",
                 new ScalarTypes.Whole(Long.MIN_VALUE, Long.MAX_VALUE),
                 builtIn(3407L),

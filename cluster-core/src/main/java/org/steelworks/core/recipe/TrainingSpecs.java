@@ -224,7 +224,8 @@ final class TrainingSpecs {
                 values.count("train.validate_batches"),
                 values.count("train.recompute_layers"),
                 values.choice("train.device", TrainSpec.Device.class),
-                values.list("train.skip_samples", Long.class));
+                values.list("train.skip_samples", Long.class),
+                values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class));
     }
 
     private static TrainSpec.Optimizer optimizer(RecipeValues values) {

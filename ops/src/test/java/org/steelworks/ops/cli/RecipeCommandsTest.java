@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -191,12 +193,30 @@ class RecipeCommandsTest {
         String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
 
         CliRun fits = CliRun.of("plan", example, "--set", data, "--gpu-memory", 80, "--json");
-        CliRun tooSmall = CliRun.of("plan", example, "--set", data, "--gpu-memory", 24);
+        CliRun tooSmall = CliRun.of("plan", example, "--set", data, "--gpu-memory", 16);
 
         assertThat(fits.exitCode()).as(fits.err()).isZero();
         assertThat(JSON.readTree(fits.out()).path("tokens").asLong()).isEqualTo(1_080_000L * 1_048_576);
         assertThat(tooSmall.exitCode()).isOne();
-        assertThat(tooSmall.err()).contains("of GPU memory, the GPU has 24.00 GiB", "train.micro_batch");
+        assertThat(tooSmall.err()).contains("of GPU memory, the GPU has 16.00 GiB", "train.micro_batch");
+    }
+
+    @Test
+    void planKeepsPartialSumsOnTheHostOfAFullGpuAndRecommendsASpare() throws IOException {
+        Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
+        String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
+        List<Object> words = new ArrayList<>(List.of(
+                "plan", example, "--set", data, "--set", "train.accumulate=8", "--workers", 8, "--gpu-memory", 28));
+
+        CliRun text = CliRun.of(words.toArray());
+        words.add("--json");
+        JsonNode plan = JSON.readTree(CliRun.of(words.toArray()).out());
+
+        assertThat(text.exitCode()).as(text.err()).isZero();
+        assertThat(text.out()).contains("with partial sums on the host", "2 leaves instead of 1. Keep a spare");
+        assertThat(plan.at("/one_worker_fewer/device_memory_bytes").asLong())
+                .isPositive()
+                .isEqualTo(plan.at("/device_memory_per_worker/total").asLong());
     }
 
     @Test
