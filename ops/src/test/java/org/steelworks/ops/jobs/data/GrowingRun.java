@@ -295,14 +295,14 @@ final class GrowingRun implements AutoCloseable {
     }
 
     private Decision decision(RunData of, long step) throws IOException {
-        ByteBuffer tokens = ByteBuffer.allocateDirect(batch * BLOCK * Integer.BYTES);
+        ByteBuffer tokens =
+                ByteBuffer.allocateDirect(batch * BLOCK * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         for (int id : of.read(of.feed().step(step))) {
             tokens.putInt(id);
         }
         tokens.flip();
         Digest128 digest = Digest128.of(tokens);
         List<Integer> blocks = new ArrayList<>();
-        tokens.order(ByteOrder.LITTLE_ENDIAN);
         for (int sample = 0; sample < batch; sample++) {
             blocks.add(tokens.getInt(sample * BLOCK * Integer.BYTES));
         }
