@@ -38,6 +38,13 @@ public final class ChildTasks {
         return new ChildTasks(pools);
     }
 
+    /** Keeps a process for this kind of task started, so that the next task does not wait for a JVM. */
+    public void keepReady(ChildTask.Kind kind) {
+        if (!pools.isEmpty()) {
+            pools.get(kind).keepReady(kind);
+        }
+    }
+
     public <R> R run(ChildTask<R> task) throws IOException {
         return run(task, TaskListener.NONE);
     }

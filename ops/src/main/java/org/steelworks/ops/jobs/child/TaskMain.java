@@ -48,7 +48,12 @@ public final class TaskMain implements TaskProgress {
         try {
             ((Map<?, ?>) reader.read(System.in)).forEach(System.getProperties()::putIfAbsent);
             while (true) {
-                tasks.add((ChildTask<?>) reader.read(System.in));
+                Object message = reader.read(System.in);
+                if (message instanceof WarmUp warmUp) {
+                    warmUp.run();
+                } else {
+                    tasks.add((ChildTask<?>) message);
+                }
             }
         } catch (IOException parentGone) {
             halt(0);

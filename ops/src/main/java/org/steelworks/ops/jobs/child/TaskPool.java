@@ -7,9 +7,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The processes for one kind of task. It limits how many work at a time, and keeps idle ones for later tasks. Thread-safe. */
 final class TaskPool {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskPool.class);
     private static final long IDLE_MINUTES = 5;
     /** The scheduler and the download host limit the other kinds. */
     private static final int MAX_QUEUED_REQUESTS = 256;
@@ -20,6 +23,8 @@ final class TaskPool {
 
     /** The most recently used comes first. */
     private final Deque<Idle> idle = new ArrayDeque<>();
+    /** Null unless {@link #keepReady} was called. */
+    private ChildTask.Kind spareKind;
 
     /** @param timer completed by the task that takes the process */
     private record Idle(TaskProcess process, CompletableFuture<Void> timer) {}
@@ -65,6 +70,25 @@ final class TaskPool {
     void release(TaskProcess process) {
         if (!process.isReusable() || !keep(process)) {
             process.kill();
+            startSpare();
+        }
+    }
+
+    /** Starts a process ahead of the first task, and replaces the last one whenever it exits. */
+    synchronized void keepReady(ChildTask.Kind kind) {
+        spareKind = kind;
+        startSpare();
+    }
+
+    private synchronized void startSpare() {
+        if (spareKind != null && idle.stream().allMatch(each -> each.timer().isDone())) {
+            try {
+                TaskProcess spare = new TaskProcess(limits, spareKind);
+                spare.warmUp();
+                idle.push(new Idle(spare, new CompletableFuture<>()));
+            } catch (IOException e) {
+                LOG.warn("No process for {} could be started; the next task tries again", limits.section(), e);
+            }
         }
     }
 
@@ -109,6 +133,7 @@ final class TaskPool {
         idle.push(new Idle(process, timer));
         var unused = timer.exceptionallyAsync(expired -> {
             process.kill();
+            startSpare();
             return null;
         });
         return true;

@@ -63,6 +63,10 @@ final class TaskProcess {
             long youngMb = Math.min(UNIT_YOUNG_MB, limits.memoryMb() / 16);
             flags.addAll(List.of("-Xmn" + youngMb + "m", "-Xms" + 2 * youngMb + "m"));
         }
+        if (kind == ChildTask.Kind.REQUEST) {
+            // requests are short, and C2 would take a core from them
+            flags.add("-XX:TieredStopAtLevel=1");
+        }
         int heapMb = (int) Math.min(Integer.MAX_VALUE, limits.memoryMb());
         child = ChildProcess.start(
                 new ProcessBuilder(WorkerJvm.command(heapMb, limits.memoryMb(), flags, TaskMain.class.getName())),
@@ -70,6 +74,11 @@ final class TaskProcess {
         OomScore.raise(child.pid());
         Daemons.start("steel-task-messages", this::listen);
         send(new HashMap<>(System.getProperties()));
+    }
+
+    /** Tells the child to load the code that most tasks need. Does not wait. */
+    void warmUp() {
+        send(new WarmUp());
     }
 
     private void log(String line) {

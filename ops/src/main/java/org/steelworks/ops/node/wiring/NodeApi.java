@@ -14,6 +14,7 @@ import org.apache.pekko.stream.Materializer;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.download.DownloadHost;
 import org.steelworks.ops.jobs.standby.UploadPeers;
@@ -83,6 +84,9 @@ final class NodeApi {
                 new UploadUsers(system, scheduler),
                 settings.jobs().copied() ? UploadPeers.start(system, store) : UploadCopies.NONE);
         uploads.sweepRegularly();
+        ChildTasks tasks = ChildTasks.of(system);
+        tasks.keepReady(ChildTask.Kind.REQUEST);
+        tasks.keepReady(ChildTask.Kind.JOB);
         RunCurves curves = new RunCurves();
         ApiRoutes api = new ApiRoutes(
                 system,
@@ -92,7 +96,7 @@ final class NodeApi {
                 curves,
                 settings.dir(),
                 tokens,
-                SubmitCheck.of(ChildTasks.of(system), config, settings),
+                SubmitCheck.of(tasks, config, settings),
                 access,
                 uploads);
         AuditLog audit = new AuditLog(settings.dir(), Clock.systemUTC());

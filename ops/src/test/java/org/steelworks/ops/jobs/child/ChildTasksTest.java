@@ -86,6 +86,20 @@ class ChildTasksTest {
         }
     }
 
+    @Test
+    void shouldRunTasksInAProcessThatWasStartedBeforehand() throws IOException {
+        ChildTasks ready = ChildTasks.of(Map.of(ChildTask.Kind.REQUEST, new TaskSettings("ready", 512, 1)));
+        ready.keepReady(ChildTask.Kind.REQUEST);
+        assertThat(childPids()).contains((Long) ready.run(new Echo(Act.PID)));
+
+        assertThatThrownBy(() -> ready.run(new Echo(Act.CRASH))).isInstanceOf(TaskAborted.class);
+        assertThat(childPids()).contains((Long) ready.run(new Echo(Act.PID)));
+    }
+
+    private static List<Long> childPids() {
+        return ProcessHandle.current().children().map(ProcessHandle::pid).toList();
+    }
+
     private record Endless() implements ChildTask<Void> {
         @Override
         public ChildTask.Kind kind() {
