@@ -1,5 +1,6 @@
 package org.steelworks.core.generation;
 
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.core.leaf.LeafRange;
@@ -41,6 +42,13 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
             }
         }
         return false;
+    }
+
+    /** Buckets whose master state a member (index) keeps. */
+    public BitSet heldBy(int member) {
+        BitSet held = new BitSet();
+        IntStream.range(0, buckets()).filter(bucket -> holds(member, bucket)).forEach(held::set);
+        return held;
     }
 
     /** Buckets that a member (index) sums. */

@@ -2,71 +2,121 @@ package org.steelworks.core.generation;
 
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Which members keep which buckets. The holders of a bucket lie on different machines as far as there are any, so that the loss of
- * one machine leaves a holder. Beyond that those that have a bucket keep it as long as it needs holders, and what is short goes
- * to the members with the fewest elements; the primary is the holder that sums the fewest elements so far.
+ * Which members hold which buckets in a generation. {@link BucketPlacement} says where the copies belong.
  *
- * <p>A holder that lacks a bucket gets its state while training goes on. Until then it does not count: those that have the bucket
- * hold it besides, as many as are wanted, and one of them is the primary.
+ * <p>A holder that lacks a bucket receives it while training continues. Until then it does not count as a copy and is not the primary.
+ * Members that have the bucket hold it as well, so that it has neither fewer copies nor fewer machines while it moves.
  *
- * @param holders per bucket member indices, primary first
+ * @param holders per bucket the member indices: the primary, the others that have it, then those that lack it
+ * @param placement per member the buckets that it holds once all transfers are complete
  */
-public record HolderPlan(List<int[]> holders) {
+public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
+
+    /** A plan that knows no earlier placement. */
+    public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> has) {
+        return of(elements, machines, replicas, has, Collections.nCopies(has.size(), new BitSet()));
+    }
 
     /**
      * @param elements size of each bucket
      * @param machines where the members are
      * @param replicas wanted holders; cut at the number of members
      * @param has per member the buckets it has at the base, so that it need not copy them
+     * @param previous per member its {@link #placement} in the previous plan; decides which of too many copies stay
      */
-    public static HolderPlan of(int[] elements, Machines machines, int replicas, List<BitSet> has) {
-        int members = machines.allMembers();
-        int wanted = Math.min(replicas, members);
-        long[] kept = new long[members];
-        long[] summed = new long[members];
-        List<int[]> holders = new ArrayList<>(elements.length);
+    public static HolderPlan of(
+            int[] elements, Machines machines, int replicas, List<BitSet> has, List<BitSet> previous) {
+        List<BitSet> placement = BucketPlacement.of(elements, machines, replicas, has, previous);
+        List<List<Integer>> ready = new ArrayList<>();
         for (int bucket = 0; bucket < elements.length; bucket++) {
-            int b = bucket;
-            List<Integer> order = IntStream.range(0, members)
-                    .boxed()
-                    .sorted(Comparator.<Integer>comparingInt(m -> has.get(m).get(b) ? 0 : 1)
-                            .thenComparingLong(m -> kept[m])
-                            .thenComparingInt(m -> m))
-                    .toList();
-            List<Integer> chosen = onMachinesApart(order, machines, wanted);
-            order.stream()
-                    .filter(m -> has.get(m).get(b) && !chosen.contains(m))
-                    .limit(wanted
-                            - chosen.stream().filter(m -> has.get(m).get(b)).count())
-                    .forEach(chosen::add);
-            for (int m : chosen) {
-                kept[m] += elements[b];
-            }
-            chosen.sort(Comparator.<Integer>comparingInt(m -> has.get(m).get(b) ? 0 : 1)
-                    .thenComparingLong(m -> summed[m])
-                    .thenComparingInt(m -> m));
-            summed[chosen.get(0)] += elements[b];
-            holders.add(chosen.stream().mapToInt(Integer::intValue).toArray());
+            List<Integer> present = membersWith(has, bucket);
+            // a bucket that nobody has is loaded before the first step
+            ready.add(
+                    present.isEmpty()
+                            ? membersWith(placement, bucket)
+                            : copiesToKeep(bucket, present, placement, machines, replicas));
         }
-        return new HolderPlan(List.copyOf(holders));
+        int[] primaries = primaries(elements, ready, has.size());
+        List<int[]> holders = new ArrayList<>();
+        for (int bucket = 0; bucket < elements.length; bucket++) {
+            List<Integer> all = new ArrayList<>(List.of(primaries[bucket]));
+            all.addAll(ready.get(bucket));
+            all.addAll(membersWith(placement, bucket));
+            holders.add(all.stream().distinct().mapToInt(member -> member).toArray());
+        }
+        return new HolderPlan(List.copyOf(holders), placement);
     }
 
-    /** The first in this order of which no two share a machine, and then, if there are too few of them, the first of the others. */
-    private static List<Integer> onMachinesApart(List<Integer> order, Machines machines, int wanted) {
-        BitSet used = new BitSet();
-        List<Integer> chosen = new ArrayList<>();
-        List<Integer> others = new ArrayList<>();
-        for (int m : order) {
-            boolean apart = chosen.size() < wanted && !used.get(machines.of(m));
-            (apart ? chosen : others).add(m);
-            used.set(machines.of(m));
+    /** The holders of a generation that only saves its base: one per bucket, among the members that have it. */
+    public static List<int[]> forSaving(int[] elements, List<BitSet> has) {
+        List<List<Integer>> present = IntStream.range(0, elements.length)
+                .mapToObj(bucket -> membersWith(has, bucket))
+                .toList();
+        return IntStream.of(primaries(elements, present, has.size()))
+                .mapToObj(primary -> new int[] {primary})
+                .toList();
+    }
+
+    private static List<Integer> membersWith(List<BitSet> buckets, int bucket) {
+        return IntStream.range(0, buckets.size())
+                .filter(member -> buckets.get(member).get(bucket))
+                .boxed()
+                .toList();
+    }
+
+    /** The copies that are in place, then others until there are enough machines, then others until there are enough copies. */
+    private static List<Integer> copiesToKeep(
+            int bucket, List<Integer> present, List<BitSet> placement, Machines machines, int replicas) {
+        BitSet kept = new BitSet();
+        BitSet covered = new BitSet();
+        present.stream().filter(member -> placement.get(member).get(bucket)).forEach(kept::set);
+        kept.stream().map(machines::of).forEach(covered::set);
+        for (int member : present) {
+            if (covered.cardinality() < replicas && !covered.get(machines.of(member))) {
+                covered.set(machines.of(member));
+                kept.set(member);
+            }
         }
-        chosen.addAll(others.subList(0, wanted - chosen.size()));
-        return chosen;
+        for (int member : present) {
+            if (kept.cardinality() < replicas) {
+                kept.set(member);
+            }
+        }
+        return kept.stream().boxed().toList();
+    }
+
+    /** Shares out the sums evenly. The same candidates give the same primaries, so a checkpoint can outlive its generation. */
+    private static int[] primaries(int[] elements, List<List<Integer>> candidates, int members) {
+        List<Integer> largestFirst = IntStream.range(0, elements.length)
+                .boxed()
+                .sorted(Comparator.comparingInt(bucket -> -elements[bucket]))
+                .toList();
+        long[] summed = new long[members];
+        Comparator<Integer> byLoad = Comparator.comparingLong(member -> summed[member]);
+        int[] primaries = new int[elements.length];
+        for (int bucket : largestFirst) {
+            primaries[bucket] = Collections.min(candidates.get(bucket), byLoad);
+            summed[primaries[bucket]] += elements[bucket];
+        }
+        boolean changed = true;
+        while (changed) {
+            changed = false;
+            for (int bucket : largestFirst) {
+                int other = Collections.min(candidates.get(bucket), byLoad);
+                if (summed[other] + elements[bucket] < summed[primaries[bucket]]) {
+                    summed[primaries[bucket]] -= elements[bucket];
+                    summed[other] += elements[bucket];
+                    primaries[bucket] = other;
+                    changed = true;
+                }
+            }
+        }
+        return primaries;
     }
 }

@@ -89,9 +89,14 @@ final class WorkerRoster {
         }
         for (ActorRef<ToSlot> slot : slots.surplus(limit, holders, now)) {
             Member member = slots.memberOf(slot);
-            letGo(slot, "the run continues with fewer workers");
-            if (member != null) {
-                machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
+            if (member != null && machine.isRegistered(member)) {
+                // it may hold the last copy of a bucket
+                machine.onLeaving(member, ReasonCode.SCALED_DOWN.of(), now);
+            } else {
+                letGo(slot, "the run continues with fewer workers");
+                if (member != null) {
+                    machine.onExited(member, ReasonCode.SCALED_DOWN.of(), now);
+                }
             }
         }
     }
@@ -112,7 +117,7 @@ final class WorkerRoster {
         } else if (message instanceof SlotProtocol.Leaving leaving) {
             Member member = slots.memberOf(leaving.slot());
             if (member != null && machine.isRegistered(member)) {
-                machine.onLeaving(member, nowNs());
+                machine.onLeaving(member, ReasonCode.SLOT_GONE.of(), nowNs());
             } else {
                 leaving.slot()
                         .tell(new SlotProtocol.Release(

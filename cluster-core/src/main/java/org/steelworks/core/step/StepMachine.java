@@ -448,6 +448,9 @@ public final class StepMachine {
         seat.current().prepared[seat.index()] = share;
         // the step can be applied only to the held buckets, so other state from older generations is of no use
         buckets.keepStateOf(seat::holds);
+        if (progress.decided() == seat.plan().base().step()) {
+            port.retainState(seat.plan().generation().heldBy(seat.index()));
+        }
         progress.prepare(seat.current().step, generation());
         repair.reset(nowNs);
         sender.sendPrepared(share);

@@ -45,6 +45,9 @@ public interface StepPort {
     /** Fill master state of some buckets and compute weights of others from a base; answers loaded per bucket. */
     void load(long generation, Base base, List<Integer> states, List<Integer> weights);
 
+    /** Free the master state of all other buckets. Nothing reads or writes it any more, except a cancelled snapshot. */
+    void retainState(BitSet held);
+
     /** Send an item whose bytes this member has. */
     void send(int peer, Item item);
 

@@ -20,21 +20,23 @@ class HolderPlanTest {
     /** Buckets that each member has, members apart by a bar; holders of each bucket, primary first. */
     @ParameterizedTest
     @CsvSource({
-        // nobody has anything: in turn
-        "10 10 10 10, 1, '|', 0 1 0 1",
+        // nobody has anything: even shares
+        "10 10, 1, '|', 0 1",
         // by size: one large bucket weighs as much as three small ones
         "30 10 10 10, 1, '|', 0 1 1 1",
         // who has a bucket keeps it, and the other takes what nobody has
         "10 10, 1, '|0', 1 0",
-        // what one has already is not copied for the sake of balance
-        "10 10 10, 1, '0 1 2|', 0 0 0",
+        // a bucket moves to the member without any, and its holder keeps it meanwhile
+        "10 10 10, 1, '0 1 2|', 0+1 0 0",
+        // nothing moves for a small gain
+        "100 1 95, 1, '0 1|2', 0 0 1",
         // every bucket at both, and each is primary of every other one
         "10 10 10 10, 2, '|', 0+1 1+0 0+1 1+0",
         // more replicas than members
         "10 10, 5, '|', 0+1 1+0",
         // the second copy goes to the member that keeps least: 1 has 20 already, 2 has none and is no primary before it
         // has it
-        "20 10, 2, '0 1|0|', 0+1 0+2"
+        "20 10, 2, '0 1|0|', 1+0 0+2"
     })
     void shouldKeepWhatIsThereAndShareTheRest(String elements, int replicas, String has, String holders) {
         int members = has.split("\\|", -1).length;

@@ -77,6 +77,9 @@ final class SimWorker implements StepPort {
     private boolean poisoned;
 
     private SimState state;
+    /** Buckets that it brought into its generation, unless a checkpoint has them too. */
+    private BitSet heldAtBase;
+
     private Map<Place, Long> ownRoots;
     /** Roots that it added up for its machine. */
     private Map<Place, Long> sums;
@@ -263,12 +266,12 @@ final class SimWorker implements StepPort {
         if (!alive || machine.phase() != StepMachine.Phase.STEPPING) {
             return false;
         }
-        int[] shared = machine.held().stream()
+        int[] shared = compared().stream()
                 .filter(b -> world.workers.stream()
                         .anyMatch(other -> other != this
                                 && other.alive
                                 && other.machine.decided() == machine.decided()
-                                && other.machine.held().get(b)))
+                                && other.compared().get(b)))
                 .toArray();
         int rounds = 2 * world.values.science.weightsDigestEvery() + 2;
         if (shared.length == 0 || machine.decided() + rounds > world.values.steps) {
@@ -278,6 +281,13 @@ final class SimWorker implements StepPort {
         world.trace(() -> "a bit of bucket " + bucket + " changes at " + id + ", decided " + machine.decided());
         state.set(bucket, state.weight(bucket) ^ 1L << world.random.nextInt(64), state.moment(bucket));
         return true;
+    }
+
+    /** Its copies that will be compared again. A former holder's copy is only compute weights by then. */
+    private BitSet compared() {
+        BitSet copies = machine.held();
+        copies.and(machine.plan().generation().heldBy(machine.index()));
+        return copies;
     }
 
     /** The next leaves it computes are not finite, as a failing device would have it. */
@@ -298,6 +308,10 @@ final class SimWorker implements StepPort {
     void stop(Member to, long number) {
         if (to.equals(member)) {
             StopReport report = machine.onStop(number);
+            if (report.prepared() > report.decided()) {
+                // it has the reduced gradients, and needs only the decision
+                report.held().stream().forEach(b -> world.copies.written(member, b, report.prepared()));
+            }
             Member life = member;
             world.message(slot, -1, () -> world.coordinator.stopReport(life, number, report));
         }
@@ -305,10 +319,14 @@ final class SimWorker implements StepPort {
 
     void plan(Member to, GenerationPlan plan) {
         if (to.equals(member)) {
-            if (plan.generation().number() > machine.generation()) {
+            boolean newer = plan.generation().number() > machine.generation();
+            if (newer) {
                 edition[0]++;
             }
             machine.onPlan(plan, world.now());
+            if (newer) {
+                heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.held() : new BitSet();
+            }
         }
     }
 
@@ -578,6 +596,7 @@ final class SimWorker implements StepPort {
         long eachNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
         for (int b : buckets) {
+            world.copies.written(member, b, decision.step());
             onDevice(Activity.UPDATING, eachNs, () -> {
                 RemoteReduced remote = elsewhere.get(b);
                 state.update(b, remote == null ? ownReduced(b) : remote.memory[b], decision);
@@ -635,6 +654,7 @@ final class SimWorker implements StepPort {
                 ? world.checkpoints.get(Long.parseLong(base.checkpoint()))
                 : world.values.state(0);
         world.trace(() -> member + " gen " + generation + " load " + base + " " + states + " " + compute);
+        states.forEach(b -> world.copies.written(member, b, base.step()));
         if (source == null) {
             // it was lost with the coordinator's disk before the plan came
             Member life = member;
@@ -657,6 +677,14 @@ final class SimWorker implements StepPort {
                 }
                 machine.onLoaded(b, states.contains(b), world.now());
             });
+        }
+    }
+
+    @Override
+    public void retainState(BitSet kept) {
+        world.copies.retained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
+        for (int b = kept.nextClearBit(0); b < world.values.buckets; b = kept.nextClearBit(b + 1)) {
+            state.set(b, state.weight(b), SimValues.mix(state.moment(b) + 1));
         }
     }
 
@@ -835,6 +863,7 @@ final class SimWorker implements StepPort {
             case STATE -> {
                 world.copiedMeanwhile += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
                 state.set(b, bytes[0], bytes[1]);
+                world.copies.written(member, b, item.step());
                 world.checkBits(
                         state.equals(world.valuesOf(generation).state(item.step()), b),
                         id + " received other state than that of step " + item.step());

@@ -30,6 +30,7 @@ final class SimWorld {
     private static final int BETWEEN_LONG = 7;
 
     private static final int FEW = 50;
+    private static final int GROWING_EVERY = 5;
     /** One schedule in so many draws its durations from the whole range. Such a schedule takes a hundred times as long to simulate. */
     private static final int SLOW_EVERY = 250;
 
@@ -47,6 +48,7 @@ final class SimWorld {
     final int minWorkers;
     final List<SimWorker> workers = new ArrayList<>();
     final SimCoordinator coordinator;
+    final SimCopies copies = new SimCopies(this);
     /** What survives every crash. */
     final Map<Long, SimState> checkpoints = new HashMap<>();
 
@@ -190,15 +192,18 @@ final class SimWorld {
         random = new SplittableRandom(seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
-        replicas = 1 + random.nextInt(slots);
-        minWorkers = allAtOnce ? slots : 1 + random.nextInt(slots);
+        // few replicas, more buckets than workers, and late joiners: buckets have to move
+        boolean growing = disturbed && !slow && seed % GROWING_EVERY == 2;
+        int few = growing ? (slots + 1) / 2 : slots;
+        replicas = 1 + random.nextInt(few);
+        minWorkers = allAtOnce ? slots : 1 + random.nextInt(few);
         saveEveryNs = random.nextBoolean() ? 0 : (1 + sometime(1000));
-        int steps = 3 + random.nextInt(8) + (disturbed || slow ? 0 : BETWEEN_LONG);
+        int steps = 3 + random.nextInt(8) + ((disturbed && !growing) || slow ? 0 : BETWEEN_LONG);
         longLeaves = !slow && (!disturbed || seed % FEW == 0);
         skipNonFinite = random.nextInt(4) > 0;
         values = new SimValues(
                 leaves,
-                1 + random.nextInt(4),
+                1 + random.nextInt(4) + (growing ? slots : 0),
                 steps,
                 1 + random.nextInt(4),
                 1 + random.nextInt(5),

@@ -151,6 +151,7 @@ class StepProtocolSimulationTest {
         long bf16Sums = 0;
         long earlySums = 0;
         long copiedMeanwhile = 0;
+        long movedBuckets = 0;
         long stops = 0;
         long madeUp = 0;
         long suspends = 0;
@@ -169,6 +170,7 @@ class StepProtocolSimulationTest {
             bf16Sums += world.values.bf16 && !world.faults.isEmpty() ? world.sums : 0;
             earlySums += world.earlySums;
             copiedMeanwhile += world.copiedMeanwhile;
+            movedBuckets += world.copies.moved;
             stops += world.stops;
             suspends += world.suspends;
             notFinite += world.endedAsNotFinite ? 1 : 0;
@@ -187,6 +189,9 @@ class StepProtocolSimulationTest {
             assertThat(sums).as("roots added up before they left their machine").isPositive();
             assertThat(copiedMeanwhile)
                     .as("buckets whose state was copied while steps went on")
+                    .isGreaterThan(SCHEDULES / 2);
+            assertThat(movedBuckets)
+                    .as("copies freed after their bucket had moved")
                     .isGreaterThan(SCHEDULES / 2);
             assertThat(madeUp).as("validations that a stop cut short, made up").isPositive();
             assertThat(stops).as("stops with a checkpoint, resumed").isPositive();

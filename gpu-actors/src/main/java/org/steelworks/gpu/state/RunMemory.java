@@ -2,6 +2,9 @@ package org.steelworks.gpu.state;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
@@ -12,7 +15,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
  * A worker's parameters and optimizer state in one run. Compute weights of all buckets, since every member computes with
- * all of them; master weights and moments only of buckets that were held once. In fp32 a bucket's compute weights are
+ * all of them; master weights and moments only of buckets that it holds. In fp32 a bucket's compute weights are
  * its master weights; in bf16-mixed the matrices have bf16 compute weights and fp32 masters apart. Written by the device
  * thread, and by the agent thread where the step machine let an item in while the device leaves that bucket alone.
  */
@@ -70,6 +73,20 @@ public final class RunMemory {
     /** A view of a bucket's second moment. */
     public ByteBuffer square(int bucket) {
         return view(squares, bucket);
+    }
+
+    /** Gives up the master weights and moments of all other buckets, and returns their memory. Compute weights stay. */
+    public synchronized List<ByteBuffer> retain(BitSet held) {
+        List<ByteBuffer> unused = new ArrayList<>();
+        for (ByteBuffer[] part : List.of(masters, moments, squares)) {
+            for (int bucket = held.nextClearBit(0); bucket < part.length; bucket = held.nextClearBit(bucket + 1)) {
+                if (part[bucket] != null) {
+                    unused.add(part[bucket]);
+                    part[bucket] = null;
+                }
+            }
+        }
+        return unused;
     }
 
     private synchronized ByteBuffer view(ByteBuffer[] all, int bucket) {

@@ -1,10 +1,12 @@
 package org.steelworks.gpu.worker;
 
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +31,7 @@ import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.reduce.BucketReducer;
+import org.steelworks.gpu.state.UnusedPages;
 import org.steelworks.gpu.train.RootListener;
 import org.steelworks.gpu.train.RunDevice;
 
@@ -277,6 +280,17 @@ final class DeviceTasks {
                 "digest weights of step " + step,
                 () -> work.digestWeights(buckets),
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
+    }
+
+    /** Returns memory to the system. That can take a second, which is too long for the agent thread. */
+    void release(List<ByteBuffer> unused) {
+        if (!unused.isEmpty()) {
+            onDevice(
+                    Activity.UPDATING,
+                    "release memory",
+                    Executors.callable(() -> UnusedPages.release(unused)),
+                    done -> {});
+        }
     }
 
     void load(long generation, Base base, List<Integer> states, List<Integer> weights) {

@@ -224,6 +224,14 @@ final class StepEngine implements StepPort {
     }
 
     @Override
+    public void retainState(BitSet held) {
+        for (int b = held.nextClearBit(0); b < work.memory().buckets().size(); b = held.nextClearBit(b + 1)) {
+            work.pins().replacing(b);
+        }
+        tasks.release(work.memory().retain(held));
+    }
+
+    @Override
     public void snapshot(long generation, long step, long appliedSteps, int[] buckets) {
         List<Bucket> ranges = new ArrayList<>();
         for (int bucket : buckets) {

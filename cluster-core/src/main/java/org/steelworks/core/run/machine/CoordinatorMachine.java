@@ -264,15 +264,16 @@ public final class CoordinatorMachine {
         }
     }
 
-    /** A registered worker is being drained. It is released at once if others hold all state, otherwise after a checkpoint. */
-    public void onLeaving(Member member, long nowNs) {
-        workers.drain(member);
+    /** A registered worker is being drained, or is one too many. It is released at once if others hold all state, otherwise after a checkpoint. */
+    public void onLeaving(Member member, Reason why, long nowNs) {
+        workers.drain(member, why);
         if (intent.isEnding()) {
             return;
         }
-        if (plan() == null || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.othersHoldAll()) {
+        boolean seated = plan() != null && (generations.includes(member) || generations.pendingIncludes(member));
+        if (!seated || phase == Phase.WAITING || phase == Phase.FINDING_BASE || workers.othersHoldAll()) {
             workers.releaseDrained(member);
-            onExited(member, ReasonCode.SLOT_GONE.of(), nowNs);
+            onExited(member, why, nowNs);
         } else {
             endWith(ReasonCode.DRAIN_SAVE.of(), nowNs);
         }

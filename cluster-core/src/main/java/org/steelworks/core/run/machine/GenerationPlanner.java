@@ -2,7 +2,9 @@ package org.steelworks.core.run.machine;
 
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
@@ -43,6 +45,9 @@ final class GenerationPlanner {
     private final PendingData data;
     private final StopIntent intent;
     private final NonFiniteTries nonFinite = new NonFiniteTries();
+    /** Where buckets are moving to. Not journalled: a successor finds an even placement of its own. */
+    private final Map<Member, BitSet> placement = new HashMap<>();
+
     /** Why the next generation is formed. */
     private Reason reason = ReasonCode.RUN_STARTS.of();
 
@@ -172,9 +177,8 @@ final class GenerationPlanner {
         if (rotation > 0) {
             ranks = ranks.rotated(rotation % chosen.size());
         }
-        int replicas = intent.isEnding() ? 1 : settings.replicas();
-        HolderPlan holders = HolderPlan.of(settings.bucketElements(), machines, replicas, has);
-        Generation generation = new Generation(generations.number(), chosen, ranks.ranges(), holders.holders());
+        Generation generation =
+                new Generation(generations.number(), chosen, ranks.ranges(), holders(base, machines, has));
         workers.expectSettling(recovery.lacking(generation));
         BaseValidation validation = baseValidation(base);
         long lastStep =
@@ -209,6 +213,21 @@ final class GenerationPlanner {
             port.placeData(data.place());
         }
         port.journal(pending);
+    }
+
+    private List<int[]> holders(Base base, Machines machines, List<BitSet> has) {
+        if (intent.isEnding() && base.source() == Base.Source.MEMBERS) {
+            return HolderPlan.forSaving(settings.bucketElements(), has);
+        }
+        List<BitSet> previous = chosen.stream()
+                .map(member -> placement.getOrDefault(member, new BitSet()))
+                .toList();
+        HolderPlan plan = HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), has, previous);
+        placement.clear();
+        for (int member = 0; member < chosen.size(); member++) {
+            placement.put(chosen.get(member), plan.placement().get(member));
+        }
+        return plan.holders();
     }
 
     /** A run that is told to end does not wait for a validation. When it resumes, a generation of its own makes that up. */

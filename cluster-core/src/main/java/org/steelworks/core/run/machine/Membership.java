@@ -4,7 +4,9 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.steelworks.core.generation.DataPlace;
@@ -29,8 +31,8 @@ final class Membership {
     private final Set<Member> registered = new TreeSet<>();
     /** After a restart of the coordinator: members that are still in the recovered generation. */
     private final Set<Member> residents = new HashSet<>();
-    /** Workers that are being drained and wait for a checkpoint. */
-    private final Set<Member> leaving = new TreeSet<>();
+    /** Workers that are being drained and wait for a checkpoint, and why they leave. */
+    private final Map<Member, Reason> leaving = new TreeMap<>();
     /** Members of the newest generation that receive state while they train. */
     private final Set<Member> settling = new HashSet<>();
 
@@ -199,24 +201,23 @@ final class Membership {
 
     // ---- draining
 
-    void drain(Member member) {
-        leaving.add(member);
+    void drain(Member member, Reason why) {
+        leaving.put(member, why);
     }
 
     void releaseDrained(Member member) {
-        leaving.remove(member);
-        port.release(member, ReasonCode.SLOT_GONE.of().english());
+        port.release(member, leaving.remove(member).english());
     }
 
     /** The checkpoint that drained workers waited for is published. */
     void releaseAllDrained() {
-        for (Member member : leaving) {
+        leaving.forEach((member, why) -> {
             if (registered.contains(member)) {
                 remove(member);
-                notices.about(Type.LOST, member, ReasonCode.SLOT_GONE.of());
-                port.release(member, ReasonCode.SLOT_GONE.of().english());
+                notices.about(Type.LOST, member, why);
+                port.release(member, why.english());
             }
-        }
+        });
         leaving.clear();
     }
 
@@ -225,9 +226,12 @@ final class Membership {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
                 && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
+                        // a restarted coordinator does not know who is settling, but the primary of a moving bucket has
+                        // it
+                        .limit(holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
                         .anyMatch(holder -> registered.contains(holder)
-                                && !leaving.contains(holder)
+                                && !leaving.containsKey(holder)
                                 && !settling.contains(holder)));
     }
 

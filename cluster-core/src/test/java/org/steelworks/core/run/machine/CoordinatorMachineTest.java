@@ -720,9 +720,9 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
 
-        machine.onLeaving(members.remove(1), nowNs);
+        machine.onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
         assertThat(effects.said).contains("release 1");
-        machine.onLeaving(members.get(0), nowNs);
+        machine.onLeaving(members.get(0), Reason.plain("drained"), nowNs);
         stopAt(7, 1);
         enterLast(7, 2);
         assertThat(effects.journalled.snapshotBase()).isTrue();

@@ -1,0 +1,200 @@
+package org.steelworks.core.generation;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * Where the copies of each bucket belong. In order of priority: on as many machines as possible, in even shares, and where they are now.
+ *
+ * <p>Whether a copy moves depends on the placement alone. A placement that the same members have reached therefore stays as it is.
+ */
+final class BucketPlacement {
+    /** No copy moves between two members whose shares are within this factor. */
+    private static final double TOLERANCE = 1.1;
+    /** Fibonacci hashing. A member's buckets are scattered over the model, so that its traffic is spread over the step. */
+    private static final int SCATTER = 0x9E3779B9;
+
+    /** Buckets, largest first. All other fields and methods identify a bucket by its position in this order. */
+    private final int[] order;
+
+    private final int[] sizes;
+    private final Machines machines;
+    private final int wanted;
+    private final List<BitSet> has;
+    private final List<BitSet> placed = new ArrayList<>();
+    private final int[] copies;
+    private final int[][] copiesByMachine;
+    /** Per bucket, how many more copies may go to a machine that already has one. */
+    private final int[] doublesLeft;
+
+    private final long[] load;
+    private final NavigableSet<Integer> byLoad;
+
+    private BucketPlacement(int[] elements, Machines machines, int wanted, List<BitSet> has) {
+        this.order = IntStream.range(0, elements.length)
+                .boxed()
+                .sorted(Comparator.<Integer>comparingInt(b -> -elements[b])
+                        .thenComparingLong(b -> Integer.toUnsignedLong(b * SCATTER)))
+                .mapToInt(b -> b)
+                .toArray();
+        this.sizes = Arrays.stream(order).map(b -> elements[b]).toArray();
+        this.machines = machines;
+        this.wanted = wanted;
+        this.has = has.stream().map(this::toPositions).toList();
+        this.copies = new int[order.length];
+        this.copiesByMachine = new int[order.length][machines.count()];
+        this.doublesLeft = new int[order.length];
+        Arrays.fill(doublesLeft, Math.max(0, wanted - machines.count()));
+        this.load = new long[machines.allMembers()];
+        this.byLoad =
+                new TreeSet<>(Comparator.<Integer>comparingLong(m -> load[m]).thenComparingInt(m -> m));
+        for (int member = 0; member < load.length; member++) {
+            placed.add(new BitSet());
+            byLoad.add(member);
+        }
+    }
+
+    /** The buckets of each member. See {@link HolderPlan#of} for the parameters. */
+    static List<BitSet> of(int[] elements, Machines machines, int replicas, List<BitSet> has, List<BitSet> previous) {
+        if (replicas >= machines.allMembers()) {
+            BitSet all = new BitSet();
+            all.set(0, elements.length);
+            return has.stream().map(member -> (BitSet) all.clone()).toList();
+        }
+        BucketPlacement placement = new BucketPlacement(elements, machines, replicas, has);
+        placement.place(previous.stream().map(placement::toPositions).toList());
+        return placement.placed.stream().map(placement::toBuckets).toList();
+    }
+
+    private void place(List<BitSet> previous) {
+        fill((member, bucket) ->
+                has.get(member).get(bucket) && previous.get(member).get(bucket));
+        fill((member, bucket) -> has.get(member).get(bucket));
+        fill((member, bucket) -> true);
+        // ends, because each move lowers the sum of the squared loads
+        boolean moved = true;
+        while (moved) {
+            moved = relieveFullest();
+        }
+    }
+
+    private interface Candidates {
+        boolean include(int member, int bucket);
+    }
+
+    /** Gives missing copies to the emptiest candidates. */
+    private void fill(Candidates candidates) {
+        for (int bucket = 0; bucket < order.length; bucket++) {
+            if (copies[bucket] == wanted) {
+                continue;
+            }
+            for (int member : List.copyOf(byLoad)) {
+                if (copies[bucket] < wanted
+                        && candidates.include(member, bucket)
+                        && !placed.get(member).get(bucket)
+                        && hasRoom(member, bucket)) {
+                    add(member, bucket);
+                }
+            }
+        }
+    }
+
+    private boolean hasRoom(int member, int bucket) {
+        return copiesByMachine[bucket][machines.of(member)] == 0 || doublesLeft[bucket] > 0;
+    }
+
+    /** Moves copies, always from the fullest member that has not yet failed to give one away. Returns whether any moved. */
+    private boolean relieveFullest() {
+        BitSet stuck = new BitSet();
+        boolean moved = false;
+        while (stuck.cardinality() < load.length) {
+            int from = byLoad.descendingSet().stream()
+                    .filter(member -> !stuck.get(member))
+                    .findFirst()
+                    .orElseThrow();
+            if (relieve(from)) {
+                moved = true;
+            } else {
+                stuck.set(from);
+            }
+        }
+        return moved;
+    }
+
+    private boolean relieve(int from) {
+        for (int to = byLoad.first(); load[from] > TOLERANCE * load[to]; to = byLoad.higher(to)) {
+            int bucket = cheapestMove(from, to);
+            if (bucket >= 0) {
+                remove(from, bucket);
+                add(to, bucket);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A bucket to move, or -1. Prefers one that adds no transfer: the receiver has it, or the giver would have to receive it. */
+    private int cheapestMove(int from, int to) {
+        BitSet free = (BitSet) placed.get(from).clone();
+        BitSet costly = (BitSet) has.get(from).clone();
+        costly.andNot(has.get(to));
+        free.andNot(costly);
+        int bucket = firstMovable(free, from, to);
+        return bucket >= 0 ? bucket : firstMovable(placed.get(from), from, to);
+    }
+
+    private int firstMovable(BitSet buckets, int from, int to) {
+        int home = machines.of(from);
+        for (int bucket = buckets.nextSetBit(0); bucket >= 0; bucket = buckets.nextSetBit(bucket + 1)) {
+            boolean staysApart = home == machines.of(to) || copiesByMachine[bucket][home] > 1 || hasRoom(to, bucket);
+            if (staysApart
+                    && load[to] + sizes[bucket] < load[from]
+                    && !placed.get(to).get(bucket)) {
+                return bucket;
+            }
+        }
+        return -1;
+    }
+
+    private void add(int member, int bucket) {
+        if (copiesByMachine[bucket][machines.of(member)]++ > 0) {
+            doublesLeft[bucket]--;
+        }
+        copies[bucket]++;
+        placed.get(member).set(bucket);
+        addLoad(member, sizes[bucket]);
+    }
+
+    private void remove(int member, int bucket) {
+        if (--copiesByMachine[bucket][machines.of(member)] > 0) {
+            doublesLeft[bucket]++;
+        }
+        copies[bucket]--;
+        placed.get(member).clear(bucket);
+        addLoad(member, -sizes[bucket]);
+    }
+
+    private void addLoad(int member, long elements) {
+        byLoad.remove(member);
+        load[member] += elements;
+        byLoad.add(member);
+    }
+
+    private BitSet toPositions(BitSet buckets) {
+        BitSet positions = new BitSet();
+        IntStream.range(0, order.length).filter(at -> buckets.get(order[at])).forEach(positions::set);
+        return positions;
+    }
+
+    private BitSet toBuckets(BitSet positions) {
+        BitSet buckets = new BitSet();
+        positions.stream().forEach(at -> buckets.set(order[at]));
+        return buckets;
+    }
+}

@@ -1,0 +1,119 @@
+package org.steelworks.core.generation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sequences of holder plans, in which all transfers of one plan complete before the next. */
+class GrowingPlanTest {
+    private int[] elements;
+    private List<BitSet> has = new ArrayList<>();
+    private List<BitSet> placement = new ArrayList<>();
+    private long[] summed;
+
+    @ParameterizedTest
+    @CsvSource({"2, 2, 2, 20", "1, 4, 2, 20", "8, 8, 1, 1200", "8, 8, 2, 1200", "8, 8, 3, 1200", "1, 20, 2, 300"})
+    void shouldShareEvenlyAfterEachMachineAndCopyLittleMoreThanItsShare(
+            int perMachine, int machines, int replicas, int buckets) {
+        elements = IntStream.range(0, buckets)
+                .map(b -> b % 10 == 0 ? 100 + b : 1 << 20)
+                .toArray();
+        double model = Arrays.stream(elements).asLongStream().sum();
+        for (int count = 1; count <= machines; count++) {
+            int members = count * perMachine;
+            double even = model * Math.min(replicas, members) / members;
+            Machines now = Machines.even(count, members);
+
+            assertThat(plan(now, replicas)).as("copied for machine %d", count).isLessThan((long)
+                    (1.1 * even * perMachine));
+            assertThat(plan(now, replicas))
+                    .as("copied by the second generation")
+                    .isZero();
+
+            assertThat(has).allMatch(held -> size(held) <= 1.5 * even);
+            assertThat(Arrays.stream(summed)).allMatch(sum -> sum <= 1.5 * model / members);
+        }
+    }
+
+    /** As after faults and a restart of the coordinator: any copies anywhere, on machines of any size. */
+    @Test
+    void shouldSettleInOneRoundFromAnyCopies() {
+        for (int seed = 0; seed < 500; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            elements = random.ints(1 + random.nextInt(30), 1, 100).toArray();
+            int[] machineOf = new int[1 + random.nextInt(10)];
+            has = new ArrayList<>();
+            placement = new ArrayList<>();
+            for (int member = 0; member < machineOf.length; member++) {
+                machineOf[member] = member == 0 ? 0 : machineOf[member - 1] + random.nextInt(3) / 2;
+                has.add(new BitSet());
+                random.ints(random.nextInt(elements.length), 0, elements.length).forEach(has.get(member)::set);
+            }
+            Machines machines = Machines.of(machineOf);
+            int replicas = 1 + random.nextInt(machineOf.length);
+
+            plan(machines, replicas);
+
+            assertThat(plan(machines, replicas)).as("seed %d", seed).isZero();
+            for (int bucket = 0; bucket < elements.length; bucket++) {
+                assertThat(copies(bucket)).hasSize(replicas);
+                assertThat(hosts(machines, copies(bucket))).isEqualTo(Math.min(replicas, machines.count()));
+            }
+        }
+    }
+
+    /** Checks that the plan keeps enough complete copies. Returns the elements that it transfers. */
+    private long plan(Machines machines, int replicas) {
+        List<BitSet> next = new ArrayList<>();
+        for (List<BitSet> sets : List.of(has, placement, next)) {
+            while (sets.size() < machines.allMembers()) {
+                sets.add(new BitSet());
+            }
+        }
+        HolderPlan plan = HolderPlan.of(elements, machines, replicas, has, placement);
+        summed = new long[next.size()];
+        long copied = 0;
+        for (int bucket = 0; bucket < elements.length; bucket++) {
+            int[] holders = plan.holders().get(bucket);
+            List<Integer> before = copies(bucket);
+            List<Integer> kept =
+                    Arrays.stream(holders).boxed().filter(before::contains).toList();
+            assertThat(kept.size()).isGreaterThanOrEqualTo(Math.min(replicas, before.size()));
+            assertThat(hosts(machines, kept)).isGreaterThanOrEqualTo(Math.min(replicas, hosts(machines, before)));
+            assertThat(before.isEmpty() || before.contains(holders[0]))
+                    .as("the primary has the bucket")
+                    .isTrue();
+            copied += (long) elements[bucket] * (holders.length - kept.size());
+            summed[holders[0]] += elements[bucket];
+            for (int holder : holders) {
+                next.get(holder).set(bucket);
+            }
+        }
+        has = next;
+        placement = new ArrayList<>(plan.placement());
+        return copied;
+    }
+
+    private List<Integer> copies(int bucket) {
+        return IntStream.range(0, has.size())
+                .filter(member -> has.get(member).get(bucket))
+                .boxed()
+                .toList();
+    }
+
+    private static long hosts(Machines machines, List<Integer> members) {
+        return members.stream().map(member -> machines.of(member)).distinct().count();
+    }
+
+    private long size(BitSet buckets) {
+        return buckets.stream().mapToLong(bucket -> elements[bucket]).sum();
+    }
+}
