@@ -178,6 +178,8 @@ public enum ReasonCode {
     CHECKPOINT_CHOSEN("step {0} is the newest valid checkpoint"),
     CHECKPOINT_FORCED("forced although {0}; not bit-exact"),
     REPLAYING_PARENT("replaying the run that it starts from: {0} of {1} steps"),
+    REPLAY_FAILED(
+            "the fork was replaying the steps of its parent: resume it to try again, or fork at an earlier step or at a checkpoint"),
     ENCODING_EXAMPLES("encoding its examples: {0} rows read"),
     SCORING_REFERENCE("encoding its examples and scoring them with the reference model: {0} rows read"),
     PREPARATION_QUEUED("the control node is preparing {0} other jobs (steel.tasks.job.parallel)"),

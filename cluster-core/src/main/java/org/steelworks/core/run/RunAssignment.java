@@ -36,6 +36,11 @@ public record RunAssignment(
         return new RunAssignment(setup, plan, workers, fence, otherMachines, asked);
     }
 
+    /** The same, but it never turns to workers with another fingerprint. */
+    public RunAssignment withinChapter() {
+        return new RunAssignment(setup, plan, workers, fence, ClusterSpec.OtherMachines.WAIT, false);
+    }
+
     /** The same for a run that began with this arithmetic. */
     public RunAssignment begunWith(Arithmetic arithmetic) {
         return new RunAssignment(setup.with(arithmetic), plan, workers, fence, otherMachines, newChapter);

@@ -216,19 +216,24 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             over = true;
             return Effect().none().thenUnstashAll();
         }
-        return Effect()
-                .persist(new RunEvent.Started(assignment.fence(), clock.millis()))
-                .thenRun(now -> {
-                    context.getLog()
-                            .info(
-                                    "coordinator of run {} started with fencing number {}, generation {}",
-                                    run(),
-                                    now.fence(),
-                                    now.plan() == null
-                                            ? 0
-                                            : now.plan().generation().number());
-                    context.pipeToSelf(ports.open(), Opened::new);
-                });
+        List<RunEvent> events = new ArrayList<>();
+        RunEvent.Ended ended = state.ended();
+        if (ended != null
+                && ended.completed()
+                && ended.step() < assignment.plan().lastStep()) {
+            // what was completed was a stage of a fork's replay, so the run goes on as after a stop
+            events.add(new RunEvent.Ended(assignment.fence(), ended.step(), false, ""));
+        }
+        events.add(new RunEvent.Started(assignment.fence(), clock.millis()));
+        return Effect().persist(events).thenRun(now -> {
+            context.getLog()
+                    .info(
+                            "coordinator of run {} started with fencing number {}, generation {}",
+                            run(),
+                            now.fence(),
+                            now.plan() == null ? 0 : now.plan().generation().number());
+            context.pipeToSelf(ports.open(), Opened::new);
+        });
     }
 
     private Effect<RunEvent, RunState> onOpened(RunState state, Opened opened) {

@@ -97,6 +97,10 @@ public record RunSpec(
         return with(model, data, train, examples, objective.withListedEnds(ends));
     }
 
+    public RunSpec withTraining(TrainSpec training, ObjectiveSpec goal) {
+        return with(model, data, training, examples, goal);
+    }
+
     public RunSpec withTemplate(String template) {
         return with(model, data, train, examples.withTemplate(template), objective);
     }

@@ -212,6 +212,12 @@ public record TrainSpec(
         return with(known, globalBatch, microBatch, accumulate, decay, recomputeLayers);
     }
 
+    /** The first steps of this training, with unchanged learning rates. */
+    public TrainSpec cutAt(long last) {
+        // the first call fixes the end of the decay
+        return withSteps(steps).withSteps(last);
+    }
+
     private TrainSpec with(long total, int batch, int micro, int accumulated, Schedule rates, int recomputed) {
         return new TrainSpec(
                 total,

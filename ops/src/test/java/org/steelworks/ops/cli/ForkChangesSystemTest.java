@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,6 +95,49 @@ class ForkChangesSystemTest {
                         "forked from " + parent + " after step 4",
                         "train.optimizer.lr was 0.001, now 0.004",
                         "after step 9");
+    }
+
+    /** The last fork has no checkpoint to start from, and its steps 1 to 7 had two learning rates. */
+    @Tag("long")
+    @Test
+    void workersReplayEachStepWithItsSettingsAndResumeWithoutTheParent() throws IOException {
+        Path faster = folder.resolve("faster");
+        Path fork = folder.resolve("staged");
+        Steel.ok("fork", parent, "--at", 4, "--dir", faster, "--workers", 1, "--set", "train.optimizer.lr=4e-3");
+        Disk.delete(faster.resolve("checkpoints/step-00000004"));
+        String alone = Steel.hash(faster + "@7");
+        List<String> lines = Files.readAllLines(faster.resolve("ledger.jsonl"));
+        String seventh = lines.get(7);
+        String forged = seventh.replaceFirst("[0-9a-f]{32}", "0".repeat(32));
+        replace(faster.resolve("ledger.jsonl"), seventh, forged);
+
+        assertThat(Steel.refused("fork", faster, "--at", 7, "--dir", fork, "--workers", 2, "--cooldown", 2))
+                .contains("step 7");
+        Disk.delete(faster);
+        Files.delete(fork.resolve("events.jsonl"));
+        replace(fork.resolve("ledger.jsonl"), forged, seventh);
+        Steel.ok("fork", faster, "--at", 7, "--dir", fork, "--workers", 1, "--resume");
+
+        JsonNode resumed = Steel.JSON.readTree(Files.readAllLines(fork.resolve("events.jsonl")).stream()
+                .filter(line -> line.contains("\"type\":\"generation\""))
+                .findFirst()
+                .orElseThrow());
+        assertThat(resumed.path("step").asInt()).isIn(4, 6);
+        assertThat(Steel.hash(fork.resolve("checkpoints/step-00000007"))).isEqualTo(alone);
+        assertThat(Steel.ok("ledger", "verify", fork)).contains("steps 1 to 9 repeat the ledger");
+    }
+
+    private static void replace(Path file, String text, String with) throws IOException {
+        Files.writeString(file, Files.readString(file).replace(text, with));
+    }
+
+    @Tag("long")
+    @Test
+    void aForkWithOtherThreadsIsReplayedWithThoseOfItsParent() {
+        Path fork = folder.resolve("other-threads");
+        Steel.ok("fork", parent, "--at", 7, "--dir", fork, "--workers", 1, "--threads", 2, "--new-chapter");
+
+        assertThat(Steel.hash(fork.resolve("checkpoints/step-00000007"))).isEqualTo(Steel.hash(parent + "@7"));
     }
 
     @Test
@@ -183,8 +227,12 @@ class ForkChangesSystemTest {
         Files.write(forged.resolve("ledger.jsonl"), lines);
 
         assertThat(Steel.refused("fork", forged, "--at", 7, "--dir", folder.resolve("of-forged")))
+                .contains("step 6", "gradient digest was 0000", "fork at an earlier step");
+        assertThat(Disk.list(folder.resolve("of-forged/checkpoints")))
+                .extracting(path -> path.getFileName().toString())
+                .doesNotContain("step-00000006", "step-00000007");
+        assertThat(Steel.refused("checkpoint", "hash", forged + "@7"))
                 .contains("step 6", "Steps up to 5 can be rebuilt", "step 4 and step 8");
-        assertThat(folder.resolve("of-forged")).doesNotExist();
     }
 
     @Test
@@ -198,6 +246,8 @@ class ForkChangesSystemTest {
 
         assertThat(Steel.refused("export", moved + "@6", "--out", folder.resolve("none")))
                 .contains("cannot be reproduced on this machine", "step 4 and step 8");
+        assertThat(Steel.refused("fork", moved, "--at", 6, "--dir", folder.resolve("none")))
+                .contains("cannot be reproduced on this machine");
         Disk.delete(moved.resolve("checkpoints/step-00000004"));
         assertThat(Steel.refused("export", moved + "@6", "--out", folder.resolve("none")))
                 .contains("none of its checkpoints up to step 6", "The nearest checkpoint is step 8");

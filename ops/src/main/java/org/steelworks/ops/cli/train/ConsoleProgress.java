@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.jobs.curves.StepMetricsJson;
@@ -129,6 +130,8 @@ final class ConsoleProgress implements JobFollower.Listener {
         if (job.state().ended() && last != null) {
             status.showNow(line());
             status.keep();
+        } else if (job.cause().is(ReasonCode.REPLAYING_PARENT)) {
+            status.show(() -> new FittedLine().add("  " + job.reason()));
         } else if (counted) {
             show();
         }

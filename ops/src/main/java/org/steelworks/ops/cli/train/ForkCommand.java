@@ -138,7 +138,7 @@ public final class ForkCommand implements Callable<Integer> {
             }
         }
         try (ReplayProgress progress = new ReplayProgress(spec, "replaying")) {
-            RunOrigin.prepare(recipe, folder, false, progress);
+            RunOrigin.prepareLocally(recipe, folder, progress);
         }
     }
 

@@ -95,7 +95,7 @@ public final class LocalTraining {
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
-            RunOrigin.prepare(recipe, folder, false, progress);
+            RunOrigin.prepareLocally(recipe, folder, progress);
         }
         RunThreads there = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, there);

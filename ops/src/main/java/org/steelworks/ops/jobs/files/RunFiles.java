@@ -84,6 +84,8 @@ public final class RunFiles implements RunPorts {
     private CheckpointSaves saves;
     private volatile Host host;
     private boolean closing;
+    /** The chapter whose steps are only replayed, or null. */
+    private Chapter replayed;
 
     // owned by the thread
     private final List<Waiter> waiters = new ArrayList<>();
@@ -146,6 +148,14 @@ public final class RunFiles implements RunPorts {
 
     // ---- opening
 
+    /**
+     * Before {@link #open}: the coordinator only computes steps of an earlier chapter again. To it, the run ends at the newest
+     * checkpoint. So it reports every later step, and each is compared with the ledger.
+     */
+    public void onlyReplay(Chapter chapter) {
+        replayed = chapter;
+    }
+
     @Override
     public CompletionStage<History> open() {
         return submit(() -> {
@@ -173,6 +183,11 @@ public final class RunFiles implements RunPorts {
             var unused = thread.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
+            if (replayed != null) {
+                long saved = newest == null ? 0 : newest.step();
+                files.stepBackTo(saved);
+                return new History(saved, saved, DataPlace.NONE, false, replayed, false);
+            }
             return new History(
                     files.recorded(),
                     newest == null ? 0 : newest.step(),
@@ -332,7 +347,9 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public void event(RunNotice notice) {
-        run(() -> add(notice));
+        if (replayed == null || !notice.cause().is(ReasonCode.COMPLETED)) {
+            run(() -> add(notice));
+        }
     }
 
     private void add(RunNotice notice) {
@@ -425,6 +442,10 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<Chapter> distrust(Chapter present, long trusted, String why) {
         return submitCopied(() -> {
             endChapter();
+            if (replayed != null) {
+                catalog.setAside(Math.max(trusted, replayed.step()));
+                throw new IOException("the replay starts again from a checkpoint: " + why);
+            }
             List<String> aside =
                     catalog.setAside(Math.max(trusted, folder.retention().forkStep()));
             CheckpointFacts opening = newestValid();
@@ -463,7 +484,9 @@ public final class RunFiles implements RunPorts {
 
     @Override
     public void answered(AnsweredPrompt prompt) {
-        run(() -> completions.add(prompt));
+        if (replayed == null) {
+            run(() -> completions.add(prompt));
+        }
     }
 
     // ---- the end

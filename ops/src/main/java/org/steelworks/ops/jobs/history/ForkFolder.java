@@ -41,11 +41,12 @@ import org.steelworks.ops.jobs.verify.StepReplay;
 
 /**
  * Makes the folder of a fork look like that of a run which was stopped after the fork's step. The ledger arrives last, so a folder
- * without one is made again. The parent is only read.
+ * without one is made again. The parent is only read. If it has no checkpoint of that step, the fork gets the one before, and its workers
+ * replay the rest.
  */
 final class ForkFolder {
 
-    /** Exists while the folder is being made. */
+    /** Exists while the folder is being made. It has an empty file with the name of the checkpoint that a replay starts from. */
     private static final String UNFINISHED = "fork.tmp";
 
     private static final String METRICS = "metrics.jsonl";
@@ -64,9 +65,13 @@ final class ForkFolder {
         this.checkpoints = RunFolder.checkpoints(dir, recipe.spec().checkpoint());
     }
 
-    void make(Replay.Listener listener) throws IOException {
+    /** @param local whether the workers will be on this machine */
+    void make(boolean local, Replay.Listener listener) throws IOException {
         Fork recorded = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
+        if (local && isForWorkers(replay)) {
+            replay.requireThisMachine();
+        }
         Path unfinished = dir.resolve(UNFINISHED);
         boolean isNew = !Files.exists(dir);
         if (Files.exists(unfinished)) {
@@ -90,6 +95,29 @@ final class ForkFolder {
                 StandardCopyOption.ATOMIC_MOVE);
         Disk.sync(dir);
         Disk.delete(unfinished);
+    }
+
+    /** The fork's ledger has to name a fingerprint. Before the parent's first checkpoint, only a device here can supply one. */
+    private boolean isForWorkers(StepReplay replay) throws IOException {
+        return fork.step() > 0
+                && replay.kept().isEmpty()
+                && replay.fingerprint().isPresent();
+    }
+
+    /** Returns the fingerprint of the fork's step. */
+    private Fingerprint writeState(StepReplay replay, Path unfinished, Replay.Listener listener) throws IOException {
+        if (fork.step() == 0) {
+            return replay.replay(listener, Replay::fingerprint);
+        }
+        if (!isForWorkers(replay)) {
+            return StepFiles.writeCheckpoint(replay, checkpoints, listener);
+        }
+        if (replay.base().isPresent()) {
+            Files.createFile(
+                    unfinished.resolve(replay.base().get().manifest().facts().folder()));
+            StepFiles.linkCheckpoint(replay.base().get(), checkpoints);
+        }
+        return replay.fingerprint().orElseThrow();
     }
 
     private List<Path> files() {
@@ -148,6 +176,10 @@ final class ForkFolder {
         for (Path file : files()) {
             Disk.delete(file);
         }
+        for (Path base : Disk.list(
+                dir.resolve(UNFINISHED), file -> file.getFileName().toString().startsWith("step-"))) {
+            Disk.delete(checkpoints.resolve(base.getFileName()));
+        }
         Disk.delete(dir.resolve(UNFINISHED));
     }
 
@@ -158,17 +190,16 @@ final class ForkFolder {
             throw StepFiles.notWritten(parent, METRICS, fork.step());
         }
         parent.fetchStart(listener::note);
-        if (replay.kept().isPresent() && parent.spec().kind().tunes()) {
-            // a replay checks this itself; of pretraining, the start matters only as the base of an adapter
-            StepReplay.requireSameStart(parent, RunData.recipeDigestOf(parent.spec(), parent.dir()));
+        if (parent.spec().kind().tunes()) {
+            // in pretraining, the check of an adapter or the replay finds a changed start
+            replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
-        Fingerprint fingerprint = fork.step() == 0
-                ? replay.replay(listener, Replay::fingerprint)
-                : StepFiles.writeCheckpoint(replay, checkpoints, listener);
+        Fingerprint fingerprint = writeState(replay, unfinished, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
         for (String checkpoint : chapterStarts()) {
             // retention of earlier releases may have deleted it
-            if (Files.isDirectory(parent.checkpoints().resolve(checkpoint))) {
+            if (Files.isDirectory(parent.checkpoints().resolve(checkpoint))
+                    && !Files.exists(checkpoints.resolve(checkpoint))) {
                 FileCopies.link(parent.checkpoints().resolve(checkpoint), checkpoints.resolve(checkpoint));
                 Disk.sync(checkpoints);
             }

@@ -44,13 +44,23 @@ public final class RunOrigin {
      * @param confined whether a reward program runs without the node's tokens
      */
     public static void prepare(Recipe recipe, Path dir, boolean confined, Replay.Listener listener) throws IOException {
+        prepare(recipe, dir, confined, false, listener);
+    }
+
+    /** The same for a run whose workers are on this machine. It refuses a fork that they could not replay. */
+    public static void prepareLocally(Recipe recipe, Path dir, Replay.Listener listener) throws IOException {
+        prepare(recipe, dir, false, true, listener);
+    }
+
+    private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
+            throws IOException {
         if (KeptInputs.hasBegun(dir)) {
             return;
         }
         RunSpec spec = recipe.spec();
         if (spec.fork() != null) {
             try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
-                new ForkFolder(parent, recipe, dir).make(listener);
+                new ForkFolder(parent, recipe, dir).make(local, listener);
             }
             return;
         }
@@ -102,9 +112,8 @@ public final class RunOrigin {
         }
         DirectoryStore store = new DirectoryStore(folder.checkpoints());
         CheckpointCatalog catalog = new CheckpointCatalog(store);
-        adopt(folder, store, catalog.open(step).manifest());
         for (CheckpointCatalog.Listing earlier : catalog.list()) {
-            if (earlier.complete() && earlier.step() < step) {
+            if (earlier.complete() && earlier.step() <= step) {
                 adopt(folder, store, earlier.checkpoint().manifest());
             }
         }

@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
-import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
@@ -86,12 +86,15 @@ public final class StepFiles {
                 return state.fingerprint();
             });
         }
-        CheckpointFacts facts = replay.kept().get().manifest().facts();
-        Path copy = checkpoints.resolve(facts.folder());
-        FileCopies.link(Path.of(replay.kept().get().name()), copy);
+        linkCheckpoint(replay.kept().get(), checkpoints);
+        return replay.kept().get().manifest().facts().fingerprint();
+    }
+
+    static void linkCheckpoint(CheckpointFolder checkpoint, Path checkpoints) throws IOException {
+        Path copy = checkpoints.resolve(checkpoint.manifest().facts().folder());
+        FileCopies.link(Path.of(checkpoint.name()), copy);
         Files.deleteIfExists(copy.resolve(CheckpointPublisher.TIMED));
         Disk.sync(checkpoints);
-        return facts.fingerprint();
     }
 
     static void copyTokenizer(RecordedRun run, Path folder) throws IOException {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,6 +59,8 @@ import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.jobs.history.PlanForkReplay;
+import org.steelworks.ops.jobs.verify.ReplayStage;
 
 /**
  * Starts a training run: has a node open its data, then starts its coordinator, which it owns, and tells it when another
@@ -76,7 +79,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record Fed(RunFeeder.Report report) implements Message {}
 
-    private record Opened(RunDataState book, Throwable failure) implements Message {}
+    private record Opened(RunDataState book, List<ReplayStage> replay, Throwable failure) implements Message {}
 
     private record ShardsFit(Addition addition, Throwable failure) implements Message {}
 
@@ -105,6 +108,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final StashBuffer<Message> waiting;
     private final Executor blocking;
     private final JobTasks tasks;
+    private final boolean newChapter;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** The recipe's run, with its rows where it is one that fine-tunes. */
@@ -143,6 +147,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.request = request;
         this.node = node;
         this.waiting = waiting;
+        this.newChapter = request.newChapter()
+                || TrainingSettings.newChapter(context.getSystem().settings().config());
         this.tasks = new JobTasks(context.getSystem(), request);
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
@@ -269,6 +275,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
     private Behavior<Message> onPostStop() {
         tasks.cancel();
+        if (files != null) {
+            // no coordinator has closed them if the run ended during a replay
+            var unused = files.close();
+        }
         JobAnswer ended = DataAnswers.refused(new IOException("the run of job " + request.job()
                 + " ended before the change was stored: repeat the request; a change that was already stored"
                 + " will be refused"));
@@ -379,7 +389,20 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         new IdentifyRun(run(), request.recipe(), spec, request.dir(), request.fence(), known, listing))
                 .thenCompose(digests ->
                         Futures.supply(blocking, () -> RunDataState.of(spec, request.dir(), known, listing, digests)));
-        getContext().pipeToSelf(opened, Opened::new);
+        getContext()
+                .pipeToSelf(
+                        opened.thenCompose(this::withReplay),
+                        (all, error) -> error == null ? all : new Opened(null, null, error));
+    }
+
+    /** Any thread. */
+    private CompletionStage<Opened> withReplay(RunDataState data) {
+        PlanForkReplay plan = new PlanForkReplay(
+                request.job(), spec, request.dir(), data.recipeDigest(), request.confined(), newChapter);
+        return Futures.supply(blocking, plan::isNeeded)
+                .thenCompose(needed ->
+                        needed ? tasks.start(plan) : CompletableFuture.completedFuture(List.<ReplayStage>of()))
+                .thenApply(replay -> new Opened(data, replay, null));
     }
 
     private Behavior<Message> onFeedFailed(String reason) {
@@ -423,20 +446,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         book.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();
         RunFolder folder = folder(book);
-        SaveSchedule saves = SaveSchedule.of(spec.checkpoint(), spec.train().steps());
-        RunAssignment assignment = RunAssignment.of(
-                        run,
-                        spec,
-                        folder.checkpoints().toString(),
-                        RunPlanSettings.WEIGHTS_DIGEST_EVERY,
-                        step -> saves.decide(step).due(),
-                        book.validationBatches(),
-                        request.workers(),
-                        request.fence())
-                .begunWith(firstArithmetic)
-                .withNewChapter(request.newChapter()
-                        || TrainingSettings.newChapter(
-                                getContext().getSystem().settings().config()));
+        RunAssignment assignment =
+                assignment(spec, folder, book.validationBatches()).withNewChapter(newChapter);
         Consumer<RunNews> watchers = new RunLog(request.dir(), node.clock()).andThen(node.watcher());
         files = new RunFiles(
                 folder,
@@ -447,12 +458,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 node.copies().apply(request.dir()));
         coordinator = getContext()
                 .spawn(
-                        node.health()
-                                .watched(
-                                        RunCoordinator.Command.class,
-                                        "run coordinator",
-                                        RunCoordinator.create(
-                                                assignment, files, feed, request.replyTo(), node.clock())),
+                        ForkReplay.before(
+                                coordinator(assignment, files, request.replyTo()),
+                                opened.replay(),
+                                (stage, parent) -> replaying(stage, folder, watchers, parent),
+                                spec.train().steps(),
+                                request.replyTo()),
                         "coordinator",
                         ActorHealth.props());
         getContext()
@@ -485,6 +496,47 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         "files",
                         DispatcherSelector.blocking());
         return waiting.unstashAll(this);
+    }
+
+    private RunAssignment assignment(RunSpec of, RunFolder folder, int validationBatches) {
+        SaveSchedule saves = SaveSchedule.of(of.checkpoint(), of.train().steps());
+        return RunAssignment.of(
+                        run(),
+                        of,
+                        folder.checkpoints().toString(),
+                        RunPlanSettings.WEIGHTS_DIGEST_EVERY,
+                        step -> saves.decide(step).due(),
+                        validationBatches,
+                        request.workers(),
+                        request.fence())
+                .begunWith(firstArithmetic);
+    }
+
+    private Behavior<RunCoordinator.Command> coordinator(
+            RunAssignment assignment, RunFiles ports, ActorRef<RunUpdate> parent) {
+        return node.health()
+                .watched(
+                        RunCoordinator.Command.class,
+                        "run coordinator",
+                        RunCoordinator.create(assignment, ports, feed, parent, node.clock()));
+    }
+
+    /** Called by {@link ForkReplay}, so it reads only what no longer changes. */
+    private Behavior<RunCoordinator.Command> replaying(
+            ReplayStage stage, RunFolder folder, Consumer<RunNews> watchers, ActorRef<RunUpdate> parent) {
+        RunFiles ports = new RunFiles(
+                folder,
+                node.clock(),
+                System::nanoTime,
+                watchers,
+                node.folderWait(),
+                node.copies().apply(request.dir()));
+        ports.onlyReplay(stage.chapter());
+        return coordinator(
+                assignment(spec.withTraining(stage.train(), stage.objective()), folder, 0)
+                        .withinChapter(),
+                ports,
+                parent);
     }
 
     private RunFolder folder(RunDataState opened) {

@@ -169,7 +169,7 @@ public final class Replay implements AutoCloseable {
                                 memory.weight(bucket.ordinal()),
                                 memory.moment(bucket.ordinal()),
                                 memory.square(bucket.ordinal())));
-        new CheckpointPublisher(store, 1)
+        new CheckpointPublisher(store, 1, earlier -> true)
                 .publish(data.facts(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
     }
 

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.verify;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -18,10 +19,13 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.jobs.data.RunData;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -37,16 +41,18 @@ public final class StepReplay {
 
     private final RecordedRun run;
     private final long step;
+    private final String digest;
     private final ReplayPlan.Part part;
     private final CheckpointCatalog.Recovery found;
 
-    private StepReplay(RecordedRun run, long step, long ofChapter) throws IOException {
+    private StepReplay(RecordedRun run, long step, long ofChapter, String digest) throws IOException {
+        this.digest = digest;
         this.run = run;
         this.step = step;
         this.part = ReplayPlan.chapters(run.ledger().replayChapters(), ofChapter, ofChapter)
                 .get(0);
         Chapter chapter = part.chapter();
-        RecoveryRule.Wanted wanted = new RecoveryRule.Wanted(digest(run), chapter.fingerprint(), chapter.step(), false);
+        RecoveryRule.Wanted wanted = new RecoveryRule.Wanted(digest, chapter.fingerprint(), chapter.step(), false);
         this.found = Files.isDirectory(run.checkpoints())
                 ? new CheckpointCatalog(new DirectoryStore(run.checkpoints())).recover(wanted, step)
                 : new CheckpointCatalog.Recovery(null, true, chapter.step() > 0, ReasonCode.NO_CHECKPOINT.of());
@@ -61,13 +67,19 @@ public final class StepReplay {
     /** The state after a step. Step 0 is the run's start. */
     public static StepReplay after(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 0);
-        return new StepReplay(run, step, Math.max(1, step));
+        return new StepReplay(run, step, Math.max(1, step), digest(run));
+    }
+
+    /** The state that a fork starts from. Its folder may not name its recipe's digest yet. */
+    public static StepReplay ofFork(RecordedRun fork, String digest) throws IOException {
+        long step = fork.spec().fork().step();
+        return new StepReplay(fork, step, step, digest);
     }
 
     /** The state before a step, with the arithmetic of that step. */
     public static StepReplay before(RecordedRun run, long step) throws IOException {
         run.requireStep(step, 1);
-        return new StepReplay(run, step - 1, step);
+        return new StepReplay(run, step - 1, step, digest(run));
     }
 
     private static String digest(RecordedRun run) throws IOException {
@@ -80,13 +92,57 @@ public final class StepReplay {
 
     /** The verified checkpoint of the step itself, if the run keeps it. */
     public Optional<CheckpointFolder> kept() {
-        return Optional.ofNullable(found.checkpoint())
-                .filter(checkpoint -> checkpoint.manifest().facts().step() == step);
+        return base().filter(checkpoint -> checkpoint.manifest().facts().step() == step);
+    }
+
+    /** The verified checkpoint that the replay starts from; empty for the run's start. */
+    public Optional<CheckpointFolder> base() {
+        return Optional.ofNullable(found.checkpoint());
+    }
+
+    /** That of the workers which computed the step; empty if neither the ledger nor a checkpoint names it. */
+    public Optional<Fingerprint> fingerprint() throws IOException {
+        Fingerprint known = ReplayPlan.fingerprint(part, run.kept());
+        // the line of a fork names the fingerprint of the steps before it
+        return Optional.ofNullable(known).or(() -> run.ledger().chapters().stream()
+                .filter(chapter -> chapter.step() > 0 && chapter.step() < part.end())
+                .findFirst()
+                .map(Chapter::fingerprint));
+    }
+
+    /** The steps from the base on, cut where a fork changed the settings. */
+    public List<ReplayStage> stages() throws IOException {
+        long first =
+                base().map(checkpoint -> checkpoint.manifest().facts().step()).orElse(0L) + 1;
+        Fingerprint fingerprint = fingerprint().orElse(null);
+        List<ReplayStage> stages = new ArrayList<>();
+        for (ReplayPlan.Part steps : ReplayPlan.chapters(run.ledger().chapters(), first, step)) {
+            Chapter chapter = steps.chapter();
+            RunSpec then = run.prepared(run.recipeOf(steps.to()));
+            stages.add(new ReplayStage(
+                    new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs()),
+                    then.train().cutAt(steps.to()),
+                    then.objective()));
+        }
+        return stages;
+    }
+
+    /** Refuses a machine that would compute other bits. */
+    public void requireThisMachine() throws IOException {
+        Fingerprint wanted = fingerprint().orElse(null);
+        RunSetup setup = run.setupOf(step).matching(wanted);
+        try (DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(wanted), 1))) {
+            requireFingerprint(wanted, device.call("take the fingerprint", () -> {
+                try (KernelLibrary host = KernelLibrary.open()) {
+                    return RunDevice.fingerprint(host, setup);
+                }
+            }));
+        }
     }
 
     /** Refuses a run whose starting model is not what it was. */
-    public static void requireSameStart(RecordedRun run, String digestNow) throws IOException {
-        if (!digestNow.equals(digest(run))) {
+    public void requireSameStart(String digestNow) throws IOException {
+        if (!digestNow.equals(digest)) {
             throw new IOException("the starting model or the validation data of " + run.dir()
                     + " changed after the run began, or its recipe was edited: restore what " + RunFolder.RECIPE
                     + " names");
@@ -100,10 +156,10 @@ public final class StepReplay {
                 : found.checkpoint().manifest().facts();
         Base base =
                 facts == null ? Base.initial() : Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder());
-        Fingerprint fingerprint = ReplayPlan.fingerprint(part, run.kept());
+        Fingerprint fingerprint = fingerprint().orElse(null);
         try (RunData data = run.openData(listener::note);
                 DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(fingerprint), 1))) {
-            requireSameStart(run, data.recipeDigest());
+            requireSameStart(data.recipeDigest());
             return device.call("replay", () -> {
                 try (KernelLibrary library = KernelLibrary.open();
                         Replay replay = new Replay(library, run, data, base, fingerprint)) {

@@ -67,7 +67,11 @@ final class SlotClaim {
 
     /** Whether the slot's process was kept for a run of this name that had another setup. */
     boolean isOutdatedBy(RunSetup wanted) {
-        return coordinator == null && serves(wanted.run()) && !setup.equals(wanted);
+        // each stage of a fork's replay has its own number of steps, and the release between two stages may be lost
+        return serves(wanted.run())
+                && !setup.equals(wanted)
+                && (coordinator == null
+                        || setup.train().steps() != wanted.train().steps());
     }
 
     void refuse(SlotProtocol.Claim wanted) {
