@@ -48,7 +48,8 @@ final class ObjectiveKeys {
                 new ScalarTypes.Switch(),
                 builtIn(true),
                 DPO,
-                "Whether the reference log-probabilities are precomputed before the first step.");
+                "Whether the reference log-probabilities are precomputed before the first step. With train.device cuda"
+                        + " and no dpo.reference, the default is false.");
     }
 
     static void grpo() {

@@ -2,11 +2,15 @@ package org.steelworks.ops.jobs.finetune;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.RowScorer;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelFolder;
@@ -14,10 +18,12 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /** The reference of a run that learns from pairs, on a device thread of its own. */
@@ -28,6 +34,7 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
     private final KernelLibrary library;
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
+    private final DigestStream identity = new DigestStream();
 
     /** @param folder of the model */
     ReferenceScorer(RunSpec spec, Path folder) {
@@ -43,7 +50,17 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
                             spec.train().precision()));
             this.weights = device.call("load the reference", () -> {
                 try {
-                    return decoder.bind(model.weights());
+                    FlatVectors loaded = model.weights();
+                    loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
+                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " "
+                            + FingerprintItems.of(
+                                    library,
+                                    model.spec(),
+                                    spec.train(),
+                                    spec.objective(),
+                                    spec.data().sequenceLength(),
+                                    Arithmetic.NEWEST)));
+                    return decoder.bind(loaded);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -54,6 +71,11 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
         }
     }
 
+    /** A digest of the model and of this device's fingerprint. */
+    Digest128 identity() {
+        return identity.digest();
+    }
+
     /** The run's kind of device rounds as the policy will. A control node may have none. */
     private static KernelLibrary open(Placement wanted) {
         try {
@@ -61,7 +83,7 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
         } catch (DeviceMissingException e) {
             LOG.warn(
                     "the DPO reference is scored on this node's CPU, which is slow and rounds differently from the"
-                            + " workers' GPUs; with dpo.keep_reference: false the workers score it. Cause: {}",
+                            + " workers' GPUs; without dpo.reference and dpo.keep_reference, the workers score it. Cause: {}",
                     e.getMessage());
             return KernelLibrary.open();
         }

@@ -44,6 +44,9 @@ public final class TuningRun {
     /** Folder in that of the run that holds the state of {@code dpo.reference: RUN@STEP} until the rows are made. */
     public static final String REFERENCE_STEP = "reference.step";
 
+    /** File in the folder of the run with the reference's scores, until the rows are made. */
+    private static final String SCORES = "reference.scores";
+
     private static final String FILE = "rows.json";
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -197,8 +200,9 @@ public final class TuningRun {
         if (keepsReference(spec)) {
             String named = spec.objective().dpo().reference();
             Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
-            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other)) {
-                rows = ExampleRows.write(request, spec.data().order(), folder, reference, progress);
+            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other);
+                    SavedScores scores = new SavedScores(dir.resolve(SCORES), reference, reference.identity())) {
+                rows = ExampleRows.write(request, spec.data().order(), folder, scores, progress);
             }
         } else {
             // each step asks the reference itself
@@ -208,6 +212,7 @@ public final class TuningRun {
         List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
+        Disk.delete(dir.resolve(SCORES));
     }
 
     /** Whether a DPO run scores its reference model while it encodes its examples. */
