@@ -48,9 +48,12 @@ public record HubCache(Map<String, String> environment) {
 
     /** The folder with the token, and by default with the downloads. */
     public Path home() {
-        return path("HF_HOME").orElseGet(() -> path("XDG_CACHE_HOME")
-                .orElseGet(() -> expanded("~/.cache"))
-                .resolve("huggingface"));
+        return path("HF_HOME").orElseGet(() -> userCaches().resolve("huggingface"));
+    }
+
+    /** The folder in which the user's programs keep their caches. */
+    public Path userCaches() {
+        return path("XDG_CACHE_HOME").orElseGet(() -> expanded("~/.cache"));
     }
 
     /** The folder of downloaded models. */

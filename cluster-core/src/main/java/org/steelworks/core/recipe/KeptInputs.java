@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
@@ -152,6 +153,7 @@ public final class KeptInputs {
         Path path = Path.of(asked.toString());
         // a relative path such as models/base reads as a hub name once it is deleted
         return known instanceof String original
+                && !S3Url.isUrl(asked.toString())
                 && (asked instanceof HubName
                         ? Path.of(original).endsWith(path)
                         : !Files.exists(StepName.folderOf(path))

@@ -19,6 +19,7 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.ListTypes.Texts;
 import org.steelworks.core.recipe.YamlValue.Place;
 import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.PrepareSpec;
 
 /** Types of keys that name files, models or programs. */
@@ -39,6 +40,13 @@ final class PathTypes {
         static String resolve(String text, Place place, Path folder) throws WrongValue {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
                 throw new WrongValue(place, "is not a path");
+            }
+            if (S3Url.isUrl(text)) {
+                try {
+                    return S3Url.parse(text).toString();
+                } catch (IllegalArgumentException e) {
+                    throw new WrongValue(place, "is " + e.getMessage());
+                }
             }
             return folder.resolve(text).toAbsolutePath().normalize().toString();
         }

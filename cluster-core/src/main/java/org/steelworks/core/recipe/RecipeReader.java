@@ -14,6 +14,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.YamlValue.Place;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ForkSpec;
@@ -39,6 +40,7 @@ public final class RecipeReader {
     private final Function<Path, ModelSpec> modelConfigs;
     private final Function<ModelSource, String> templates;
     private final HubModels hub;
+    private final S3Keys.Descriptions s3;
     /** The folder of the run whose {@link KeptInputs} are used; null for the recipe's folder. */
     private final Path run;
 
@@ -58,14 +60,19 @@ public final class RecipeReader {
      * @param templates gives the default of {@code data.template} for a starting model
      */
     public RecipeReader(Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates) {
-        this(modelConfigs, templates, HubModels.NONE, null);
+        this(modelConfigs, templates, HubModels.NONE, (key, model) -> {}, null);
     }
 
     private RecipeReader(
-            Function<Path, ModelSpec> modelConfigs, Function<ModelSource, String> templates, HubModels hub, Path run) {
+            Function<Path, ModelSpec> modelConfigs,
+            Function<ModelSource, String> templates,
+            HubModels hub,
+            S3Keys.Descriptions s3,
+            Path run) {
         this.modelConfigs = modelConfigs;
         this.templates = templates;
         this.hub = hub;
+        this.s3 = s3;
         this.run = run;
     }
 
@@ -77,12 +84,17 @@ public final class RecipeReader {
 
     /** The same reader with another source of hub models. */
     public RecipeReader withHub(HubModels models) {
-        return new RecipeReader(modelConfigs, templates, models, run);
+        return new RecipeReader(modelConfigs, templates, models, s3, run);
+    }
+
+    /** The same reader with a source of models in S3. Without one, it finds them only in the cache. */
+    public RecipeReader withS3(S3Keys.Descriptions models) {
+        return new RecipeReader(modelConfigs, templates, hub, models, run);
     }
 
     /** The reader for a recipe that is outside the folder of its run. */
     public RecipeReader forRun(Path dir) {
-        return new RecipeReader(modelConfigs, templates, hub, dir);
+        return new RecipeReader(modelConfigs, templates, hub, s3, dir);
     }
 
     /**
@@ -114,6 +126,7 @@ public final class RecipeReader {
             KeptInputs.apply(values, run == null ? folder : run);
         }
         values.pin(kind, hub, folder);
+        S3Keys.useCopies(values, s3);
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
                 switch (kind) {
@@ -274,7 +287,10 @@ public final class RecipeReader {
     public String tokenizer(String resolvedYaml, String name, Path folder) {
         Object named = values(parsed(resolvedYaml, name), name, folder, Overrides.none(), false)
                 .get("model.tokenizer");
-        return named instanceof HubName pinned ? hub.folder(pinned).toString() : (String) named;
+        if (named instanceof HubName pinned) {
+            return hub.folder(pinned).toString();
+        }
+        return named == null ? null : S3Cache.ofProcess().local((String) named);
     }
 
     /**

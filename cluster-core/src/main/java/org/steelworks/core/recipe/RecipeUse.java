@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.s3.S3Url;
 
 /** Something outside a recipe that one of its keys names. */
 public sealed interface RecipeUse {
@@ -37,6 +38,9 @@ public sealed interface RecipeUse {
      * @param hub what the value means if nothing exists at the path
      */
     record File(String key, Purpose purpose, Path path, Optional<HubName> hub) implements RecipeUse {}
+
+    /** An object in S3, or a folder of them. */
+    record Stored(String key, S3Url url, boolean writes) implements RecipeUse {}
 
     /**
      * A program with its arguments.

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse.Purpose;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
@@ -94,7 +95,9 @@ public final class RecipeUses {
 
     private void addKey(String name, RecipeKey key, Object value, YamlValue written, Path folder) {
         ValueType type = key.type();
-        if (type instanceof PathTypes.ModelText) {
+        if (type instanceof PathTypes.ModelText && S3Url.isUrl(value.toString())) {
+            addPath(name, Purpose.MODEL, value.toString());
+        } else if (type instanceof PathTypes.ModelText) {
             String text = ((YamlValue.Scalar) written).text();
             Purpose purpose = key.path().equals("eval.model") ? Purpose.SCORED_MODEL : Purpose.MODEL;
             uses.add(new RecipeUse.File(name, purpose, folder.resolve(text).normalize(), HubName.parse(text)));
@@ -127,6 +130,9 @@ public final class RecipeUses {
     }
 
     private void addPath(String key, Purpose purpose, String path) {
-        uses.add(new RecipeUse.File(key, purpose, Path.of(path), Optional.empty()));
+        uses.add(
+                S3Url.isUrl(path)
+                        ? new RecipeUse.Stored(key, S3Url.parse(path), purpose == Purpose.OUTPUT)
+                        : new RecipeUse.File(key, purpose, Path.of(path), Optional.empty()));
     }
 }

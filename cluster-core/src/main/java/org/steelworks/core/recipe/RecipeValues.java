@@ -197,6 +197,9 @@ final class RecipeValues {
         }
         try {
             Object read = key.type().read(value, folder);
+            if (S3Keys.isMisplaced(key, read)) {
+                throw new WrongValue(value.place(), "is an S3 URL, which this key does not take");
+            }
             values.put(key.path(), read);
             return read;
         } catch (WrongValue e) {
@@ -250,7 +253,7 @@ final class RecipeValues {
     }
 
     /** The run reads {@code copy}, and the resolved recipe names {@code original}. */
-    void useCopy(String key, Object original, String copy) {
+    void useCopy(String key, Object original, Object copy) {
         originals.put(key, original);
         values.put(key, copy);
     }

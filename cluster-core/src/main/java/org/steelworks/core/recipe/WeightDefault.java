@@ -3,6 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.Source;
 
@@ -60,7 +61,10 @@ public final class WeightDefault {
 
     private static Setting listing(Setting setting, String key, List<Source> sources) {
         return setting.key().equals(key) && !sources.isEmpty()
-                ? new Setting(key, new SourceTypes.Examples(false).write(sources), setting.origin())
+                ? new Setting(
+                        key,
+                        new SourceTypes.Examples(false).write(S3Keys.withPaths(sources, S3Cache.ofProcess()::name)),
+                        setting.origin())
                 : setting;
     }
 }

@@ -72,6 +72,12 @@ public final class RunShards implements AutoCloseable {
     }
 
     static RunShards open(ShardRequest request, ShardCopies copies, HashProgress progress) throws IOException {
+        return copies.fetchAndOpen(
+                request.paths(), !request.begins(), progress, () -> openLocal(request, copies, progress));
+    }
+
+    private static RunShards openLocal(ShardRequest request, ShardCopies copies, HashProgress progress)
+            throws IOException {
         FeedOrder.leafBytes(request.sequenceLength() + 1, request.plan());
         ShardMixture files = ShardMixture.open(TRAIN, here(request.sets(), copies), request.expectation(), progress);
         try {

@@ -3,6 +3,7 @@ package org.steelworks.data.feed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.ListedShard;
@@ -115,6 +116,13 @@ public record ShardRequest(
     /** What shards have to be that stand in this order. */
     ShardSet.Expectation expectation(ShardSet.Arrangement arrangement) {
         return new ShardSet.Expectation(sequenceLength + 1, padId, arrangement);
+    }
+
+    /** The training and validation sets, as the recipe names them. */
+    List<String> paths() {
+        return Stream.concat(sets.stream(), validation == null ? Stream.empty() : validation.sets().stream())
+                .map(DataSpec.ShardSource::path)
+                .toList();
     }
 
     /** Files and folders that the run began with. */

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.reason.Reason;
 
 /** How far the hashing of new or changed shards has come. Thread-safe. */
 public final class HashProgress {
@@ -16,6 +17,7 @@ public final class HashProgress {
     private State state = new State("", 0, 0);
     private long loggedNs = System.nanoTime();
     private boolean cancelled;
+    private Reason download = Reason.NONE;
 
     public synchronized State state() {
         return state;
@@ -24,6 +26,19 @@ public final class HashProgress {
     /** Ends the hashing with a {@link CancellationException}. The digests of finished shards stay in the cache. */
     public synchronized void cancel() {
         cancelled = true;
+    }
+
+    public synchronized boolean isCancelled() {
+        return cancelled;
+    }
+
+    /** How far the download before the hashing is; empty if there is none. */
+    public synchronized Reason download() {
+        return download;
+    }
+
+    public synchronized void downloading(Reason progress) {
+        download = progress;
     }
 
     synchronized void begin(Path path, long totalBytes) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.steelworks.core.ledger.BlockAddress;
 import org.steelworks.core.ledger.BlockTable;
@@ -40,6 +41,12 @@ public final class SampleFinder implements AutoCloseable {
     private final Map<Integer, ShardFile> open = new HashMap<>();
     private final DigestCache digests = DigestCache.ofUser();
     private Map<String, List<Path>> files;
+    private Fetcher fetcher = wanted -> {};
+
+    /** Downloads files into the roots. */
+    public interface Fetcher {
+        void fetch(Predicate<Path> wanted) throws IOException;
+    }
 
     /**
      * A sample and where it is.
@@ -60,6 +67,12 @@ public final class SampleFinder implements AutoCloseable {
         Stream.concat(record.first().stream(), record.additions().stream().map(Addition::shards))
                 .flatMap(List::stream)
                 .forEach(shard -> names.put(shard.entry().sha256(), shard.name()));
+    }
+
+    /** Sets where a shard comes from if the roots lack it. */
+    public SampleFinder fetching(Fetcher source) {
+        fetcher = source;
+        return this;
     }
 
     /** The number of a sample's block among all blocks of the run. */
@@ -110,6 +123,18 @@ public final class SampleFinder implements AutoCloseable {
     }
 
     private Path file(String sha256) throws IOException {
+        try {
+            return localFile(sha256);
+        } catch (InvalidShard absent) {
+            Path name = Path.of(names.get(sha256));
+            Path sources = SourceFile.of(name);
+            fetcher.fetch(file -> file.endsWith(name) || file.endsWith(sources));
+            files = null;
+            return localFile(sha256);
+        }
+    }
+
+    private Path localFile(String sha256) throws IOException {
         String name = names.get(sha256);
         List<Path> candidates = files().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of());
         // many sets have files of the same name, and the wrong ones need not be hashed

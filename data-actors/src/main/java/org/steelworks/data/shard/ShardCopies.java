@@ -1,10 +1,17 @@
 package org.steelworks.data.shard;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.data.shard.format.InvalidShard;
 
-/** Where a node has its copies of folders that recipes name; what has none is looked for under its own path. */
-public record ShardCopies(List<Copy> copies) {
+/** Where a node has its copies of folders that recipes name; what has none is looked for under its own path. Without a {@code remote}, nothing is downloaded. */
+public record ShardCopies(List<Copy> copies, Remote remote) {
     /** No copies: all paths are shared ones. */
     public static final ShardCopies NONE = new ShardCopies(List.of());
 
@@ -25,12 +32,57 @@ public record ShardCopies(List<Copy> copies) {
         }
     }
 
+    /** Keeps the node's copies of shards in S3. */
+    public interface Remote {
+        /** Whether the copies are as complete as they were after their last download. Uses no network. */
+        boolean areComplete(List<S3Url> urls) throws IOException;
+
+        /** Brings the copies up to date. */
+        void fetch(List<S3Url> urls, HashProgress progress) throws IOException;
+    }
+
     public ShardCopies {
         copies = List.copyOf(copies);
     }
 
+    public ShardCopies(List<Copy> copies) {
+        this(copies, null);
+    }
+
+    public ShardCopies with(Remote other) {
+        return new ShardCopies(copies, other);
+    }
+
+    /**
+     * Opens shards after downloading those that are in S3.
+     *
+     * @param paths as a recipe names them
+     * @param known whether {@code opening} knows their digests. S3 is then asked only if the copies do not have them
+     */
+    public <T> T fetchAndOpen(List<String> paths, boolean known, HashProgress progress, Futures.Blocking<T> opening)
+            throws IOException {
+        List<S3Url> urls =
+                paths.stream().filter(S3Url::isUrl).map(S3Url::parse).distinct().toList();
+        if (urls.isEmpty() || remote == null) {
+            return opening.get();
+        }
+        if (known && remote.areComplete(urls)) {
+            try {
+                return opening.get();
+            } catch (InvalidShard e) {
+                LoggerFactory.getLogger(ShardCopies.class).info("Updating the copies of {}: {}", urls, e.getMessage());
+            }
+        }
+        remote.fetch(urls, progress);
+        return opening.get();
+    }
+
     /** Where a file or folder lies on this node: in the copy of the closest folder around it. */
     public Path here(Path path) {
+        Optional<S3Url> url = S3Url.givenAs(path);
+        if (url.isPresent()) {
+            return S3Cache.ofProcess().path(url.get());
+        }
         Path asked = path.normalize();
         Copy closest = null;
         for (Copy copy : copies) {

@@ -1,12 +1,14 @@
 package org.steelworks.ops.cli;
 
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.Arrays;
 import org.steelworks.ops.cli.cluster.VersionCommand;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.Streams;
 import org.steelworks.ops.jobs.prepare.LocalPrepare;
 import org.steelworks.ops.node.process.ProcessLimits;
@@ -87,6 +89,7 @@ public final class SteelMain implements Runnable, Invocation {
         Subcommands.addTo(line, arguments);
         line.setOut(streams.out()).setErr(streams.err());
         line.setCaseInsensitiveEnumValuesAllowed(true);
+        line.registerConverter(Path.class, S3Arguments::localPath);
         line.setUsageHelpAutoWidth(true);
         line.setExecutionStrategy(HubArguments::execute);
         line.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));

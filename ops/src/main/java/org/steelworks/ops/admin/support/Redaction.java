@@ -16,9 +16,10 @@ final class Redaction {
     private static final List<Pattern> TEXTS = List.of(
             Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
             Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),
+            Pattern.compile("((?:Credential|Signature)=)[\\w%/+-]{8,}"),
             Pattern.compile("(://[^/\\s:@]*:)[^/\\s@]+(?=@)"),
             Pattern.compile(
-                    "(?i)((?:password|passwd|secret|api[_-]?key|token)[\"']?\\s*[=:]\\s*[\"']?)[^\\s\"',;}]{3,}"),
+                    "(?i)((?:password|passwd|secret|(?:api|access|secret)[_-]?key(?:[_-]?id)?|token)[\"']?\\s*[=:]\\s*[\"']?)[^\\s\"',;}]{3,}"),
             Pattern.compile("(?s)()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)"));
 
     private Redaction() {}

@@ -17,6 +17,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
 import org.steelworks.data.finetune.example.ExampleView;
@@ -31,6 +32,7 @@ import org.steelworks.ops.cli.client.UploadOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.HubRecipes;
@@ -116,6 +118,7 @@ public final class DataCommand implements Runnable {
         }
         HubRecipes.warnOfMissing(spec, read);
         HubRecipes.downloadTokenizer(spec, read);
+        S3Arguments.fetchForPreview(spec, run);
         RowsRequest request = TuningExamples.request(run);
         ExampleView view = new ExampleView(request);
         PrintWriter out = spec.commandLine().getOut();
@@ -143,6 +146,15 @@ public final class DataCommand implements Runnable {
                             + "; see docs/reference/example-formats.md");
         }
         return 0;
+    }
+
+    private static Path shardPath(String path) {
+        if (S3Url.isUrl(path)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "steel data add does not take S3 URLs: download the shards, and name their folder");
+        }
+        return Path.of(path);
     }
 
     private void showStep(Path dir, long step, boolean json) throws IOException {
@@ -192,7 +204,7 @@ public final class DataCommand implements Runnable {
                     List<String> arguments)
             throws IOException, InterruptedException {
         List<Path> paths = arguments.subList(dir == null ? 1 : 0, arguments.size()).stream()
-                .map(path -> Path.of(path).toAbsolutePath().normalize())
+                .map(path -> shardPath(path).toAbsolutePath().normalize())
                 .toList();
         if (paths.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "name at least one shard file or folder after the job ID");
@@ -324,7 +336,7 @@ public final class DataCommand implements Runnable {
 
     /** A set as the cluster understands it from any folder. */
     private static String named(String set) {
-        return set.matches(NUMBER)
+        return set.matches(NUMBER) || S3Url.isUrl(set)
                 ? set
                 : Path.of(set).toAbsolutePath().normalize().toString();
     }

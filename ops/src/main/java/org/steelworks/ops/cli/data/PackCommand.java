@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.data;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -11,19 +12,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.data.pack.PackReport;
 import org.steelworks.data.pack.PackRules;
 import org.steelworks.data.pack.PackRun;
 import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.pack.SourceSet;
 import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardInspect;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.SampleText;
 import org.steelworks.ops.cli.recipe.EndTokenRule;
+import org.steelworks.ops.jobs.s3.S3Output;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -47,7 +54,12 @@ public final class PackCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--in", arity = "1..*", paramLabel = "PATH", description = "JSONL files, or folders of them.")
+    @Option(
+            names = "--in",
+            arity = "1..*",
+            paramLabel = "PATH",
+            converter = S3Arguments.PathOrUrl.class,
+            description = "JSONL files, or folders of them, local or as s3:// URLs.")
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -57,7 +69,11 @@ public final class PackCommand implements Callable<Integer> {
             description = HubArguments.TOKENIZER)
     private Path tokenizer;
 
-    @Option(names = "--out", paramLabel = "D", description = "Output folder for the shards and their index.")
+    @Option(
+            names = "--out",
+            paramLabel = "D",
+            converter = S3Arguments.PathOrUrl.class,
+            description = "Output folder or s3:// URL for the shards and their index.")
     private Path out;
 
     @Option(
@@ -108,14 +124,52 @@ public final class PackCommand implements Callable<Integer> {
             throw new NoSuchFileException(
                     tokenizer + ": there is no such folder; give one with tokenizer.json with --tokenizer");
         }
+        Optional<S3Url> url = S3Url.givenAs(out);
+        if (url.isPresent()) {
+            packToS3(url.get());
+        } else {
+            print(pack(out), out.toString());
+        }
+        return 0;
+    }
+
+    /** The report is stored beside the shards until they are uploaded, so that a repeated command only has to finish the upload. */
+    private void packToS3(S3Url url) throws IOException {
+        String command = List.of(
+                        Path.of("").toAbsolutePath(), in, tokenizer, block, blocksPerShard, compat, set, processes)
+                .toString();
+        ObjectMapper mapper = new ObjectMapper();
+        PackReport report;
+        try (S3Output output = new S3Output(url);
+                S3Arguments.Progress progress = new S3Arguments.Progress(spec, "uploading")) {
+            Path stored = Path.of(output.path() + ".report");
+            if (output.claimFolder(command)) {
+                spec.commandLine()
+                        .getErr()
+                        .println("resuming the upload of the shards that this command packed earlier");
+                report = mapper.readValue(stored.toFile(), PackReport.class);
+            } else {
+                if (Files.exists(output.path().resolve(ShardIndex.FILE))) {
+                    // a kill left shards without a record of what made them
+                    output.clear();
+                }
+                report = pack(output.path());
+                Disk.sync(Files.write(stored, mapper.writeValueAsBytes(report)));
+            }
+            output.publishFolder(command, progress);
+        }
+        print(report, url.toString());
+    }
+
+    private PackReport pack(Path folder) throws IOException {
         FieldRule fields = SourceSet.of(set).fields();
         PackRules rules = compat
                 ? new PackRules.Original(SourceSet.of(set), processes, ORIGINAL_GROUP_ROWS)
                 : new PackRules.Corrected(fields);
-        PackSpec wanted = new PackSpec(in, tokenizer, out, block, blocksPerShard, rules, threads);
-        PackReport report;
+        PackSpec wanted =
+                new PackSpec(S3Arguments.local(spec, in), tokenizer, folder, block, blocksPerShard, rules, threads);
         try (ProgressLine progress = Invocation.of(spec).progress("packing")) {
-            report = PackRun.run(
+            return PackRun.run(
                     wanted,
                     now -> progress.show(
                             now.bytesRead(),
@@ -123,20 +177,17 @@ public final class PackCommand implements Callable<Integer> {
                             String.format(Locale.ROOT, "%,d documents, %,d tokens", now.documents(), now.tokens())),
                     progress::say);
         }
-        print(report);
-        EndTokenRule.ofShards(report.index().padId(), report.index().eosId())
-                .ifPresent(spec.commandLine().getErr()::println);
-        return 0;
     }
 
-    private void print(PackReport report) {
+    private void print(PackReport report, String place) {
         PrintWriter err = spec.commandLine().getErr();
         err.println(report.engine());
         report.notes().forEach(err::println);
         if (report.rejected() > 0) {
-            err.println(report.rejected() + " rows were rejected, all are in " + out.resolve("quarantine.jsonl")
+            err.println(report.rejected() + " rows were rejected, all are in " + place + "/quarantine.jsonl"
                     + "; the first: " + report.firstRejects().get(0));
         }
+        EndTokenRule.ofShards(report.index().padId(), report.index().eosId()).ifPresent(err::println);
         if (json) {
             ObjectNode node = JsonNodeFactory.instance.objectNode();
             node.put("documents", report.documents()).put("tokens", report.tokens());
@@ -146,7 +197,7 @@ public final class PackCommand implements Callable<Integer> {
             ArrayNode shards = node.putArray("shards");
             report.index().shards().forEach(shard -> shards.add(shard.file()));
             node.put("engine", report.engine());
-            node.put("out", out.toString());
+            node.put("out", place);
             spec.commandLine().getOut().println(node.toPrettyString());
             return;
         }
@@ -159,7 +210,7 @@ public final class PackCommand implements Callable<Integer> {
                         report.tokens(),
                         report.index().blocks(),
                         report.index().shards().size(),
-                        out));
+                        place));
     }
 
     @Command(

@@ -16,6 +16,7 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
@@ -49,7 +50,12 @@ public final class PrepareCommand implements Callable<Integer> {
             description = "Recipe of kind prepare, which names inputs and operators.")
     private Path recipe;
 
-    @Option(names = "--in", arity = "1..*", paramLabel = "PATH", description = "Files and folders of raw text.")
+    @Option(
+            names = "--in",
+            arity = "1..*",
+            paramLabel = "PATH",
+            converter = S3Arguments.PathOrUrl.class,
+            description = "Files and folders of raw text, local or as s3:// URLs.")
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -178,7 +184,12 @@ public final class PrepareCommand implements Callable<Integer> {
                             + String.join(", ", cleaning.unusedKeys()));
         }
         PrepareSpec wanted = PrepareSpec.of(
-                        InputNames.sets(inputs, RawFormat.of(format), new TextField(textField), files, cleaning),
+                        InputNames.sets(
+                                S3Arguments.local(spec, inputs),
+                                RawFormat.of(format),
+                                new TextField(textField),
+                                files,
+                                cleaning),
                         folder,
                         threads)
                 .withTraceOf(traced);

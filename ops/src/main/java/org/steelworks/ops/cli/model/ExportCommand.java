@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
@@ -15,15 +16,18 @@ import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelUsage;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedPrompt;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.jobs.export.ExportDetails;
 import org.steelworks.ops.jobs.export.GgufFiles;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.s3.S3Output;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,7 +58,8 @@ public final class ExportCommand implements Callable<Integer> {
             names = "--out",
             required = true,
             paramLabel = "D",
-            description = "Folder to create, or the file with --format gguf.")
+            converter = S3Arguments.PathOrUrl.class,
+            description = "Folder to create, or the file with --format gguf. May be an s3:// URL.")
     private Path out;
 
     @Option(
@@ -102,13 +107,46 @@ public final class ExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (format.equals("gguf")) {
-            return exportGguf();
-        }
-        if (!format.equals("safetensors")) {
+        boolean gguf = format.equals("gguf");
+        if (!gguf && !format.equals("safetensors")) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
         }
+        Optional<S3Url> url = S3Url.givenAs(out);
+        if (url.isPresent()) {
+            exportToS3(url.get(), gguf);
+            spec.commandLine().getOut().println(url.get());
+        } else if (gguf) {
+            GgufFiles files = exportGguf(out);
+            describe(files, files.modelfile().toString());
+            spec.commandLine().getOut().println(files.file());
+        } else {
+            spec.commandLine().getOut().println(exportFolder(out).folder());
+        }
+        return 0;
+    }
+
+    private void exportToS3(S3Url url, boolean gguf) throws IOException {
+        try (S3Output output = new S3Output(url);
+                S3Arguments.Progress progress = new S3Arguments.Progress(spec, "uploading")) {
+            if (gguf) {
+                output.claimFile(GgufFiles.modelfileNames(url.name()));
+                GgufFiles files = exportGguf(output.path());
+                S3Url modelfile = output.publishFile(files.modelfile(), progress);
+                progress.close();
+                describe(files, modelfile.toString());
+            } else {
+                // a run may have a newer checkpoint by now, so no earlier result is reused
+                String attempt = UUID.randomUUID().toString();
+                output.claimFolder(attempt);
+                output.clear();
+                exportFolder(output.path());
+                output.publishFolder(attempt, progress);
+            }
+        }
+    }
+
+    private ModelExport.Report exportFolder(Path target) throws IOException {
         try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path words = tokenizer(model);
@@ -118,8 +156,8 @@ public final class ExportCommand implements Callable<Integer> {
                     new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, words, card);
             ModelExport export = new ModelExport(settings, usage(model, words));
             ModelExport.Report report = adapter
-                    ? export.exportAdapter(adapterOf(model), out)
-                    : export.export(model.spec(), model.source(), out);
+                    ? export.exportAdapter(adapterOf(model), target)
+                    : export.export(model.spec(), model.source(), target);
             spec.commandLine()
                     .getErr()
                     .println("wrote " + report.parameters() + " parameters in "
@@ -129,16 +167,26 @@ public final class ExportCommand implements Callable<Integer> {
                                             + String.join(" and ", ExportDetails.TOKENIZER_FILES)
                                             + " was found: give one with --tokenizer"
                                     : ""));
-            spec.commandLine().getOut().println(report.folder());
+            return report;
         }
-        return 0;
     }
 
-    private int exportGguf() throws IOException {
-        GgufType type = GgufType.of(dtype)
+    private GgufType ggufType() {
+        return GgufType.of(dtype)
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
                         "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16 or q8_0"));
+    }
+
+    private void describe(GgufFiles files, String modelfile) {
+        PrintWriter err = spec.commandLine().getErr();
+        files.notes().forEach(err::println);
+        err.println("wrote " + files.bytes() + " bytes as " + ggufType().key() + ", and " + modelfile
+                + " for ollama create");
+    }
+
+    private GgufFiles exportGguf(Path target) throws IOException {
+        GgufType type = ggufType();
         if (adapter) {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file holds the merged model: leave out --adapter");
         }
@@ -150,13 +198,8 @@ public final class ExportCommand implements Callable<Integer> {
             model.notes().forEach(err::println);
             Path words = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-            GgufFiles files = GgufFiles.export(title, licence(model), model, words, usage(model, words), type, out);
-            files.notes().forEach(err::println);
-            err.println("wrote " + files.bytes() + " bytes as " + type.key() + ", and " + files.modelfile()
-                    + " for ollama create");
-            spec.commandLine().getOut().println(files.file());
+            return GgufFiles.export(title, licence(model), model, words, usage(model, words), type, target);
         }
-        return 0;
     }
 
     /** A fine-tuned model keeps its prompt, and a Hugging Face folder its generation settings. */

@@ -27,6 +27,7 @@ import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.jobs.data.SourcePasses;
 import org.steelworks.ops.jobs.finetune.ExampleCount;
 import org.steelworks.ops.jobs.finetune.TuningRun;
@@ -135,6 +136,7 @@ public final class PlanCommand implements Callable<Integer> {
                     "--dir " + dir + ": there is no folder " + TuningRun.FOLDER
                             + " in it, so no fine-tuning run has started there; omit --dir, or correct it");
         }
+        S3Arguments.fetchForPreview(spec, run);
         run = dir == null ? ExampleCount.counted(run) : TuningRun.read(run, dir);
         if (run.kind().tunes()) {
             // the estimates depend on the examples' lengths in tokens

@@ -11,6 +11,7 @@ import org.steelworks.data.feed.ShardRequest;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.jobs.child.ChildTask;
@@ -36,10 +37,12 @@ public record AddedShards(ShardOffer offer, Addition addition) implements AutoCl
         ShardRequest.Added added =
                 added(spec, paths.stream().map(Path::toString).toList(), set);
         ShardRequest request = RunDataState.request(new RunId("folder"), spec, Path.of(""), null);
-        List<Path> sources = new ArrayList<>(request.folders());
+        List<Path> folders =
+                request.folders().stream().map(ShardCopies.NONE::here).toList();
+        List<Path> sources = new ArrayList<>(folders);
         spec.data().validation().forEach(source -> sources.add(Path.of(source.path())));
         sources.addAll(paths);
-        ShardOffer offer = ShardOffer.open(paths, request.folders(), request.expectation());
+        ShardOffer offer = ShardOffer.open(paths, folders, request.expectation());
         try {
             return new AddedShards(
                     offer, addition(spec, data, added, offer.listed(), PackedWith.of(sources), ChildTasks.IN_PROCESS));

@@ -16,8 +16,10 @@ import org.steelworks.data.plan.SampleRange;
 import org.steelworks.data.shard.BlockSource;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.s3.FetchInputs;
 
 /**
  * The data of a run, opened in this process for whoever reads its samples without a cluster. Opening reads every shard
@@ -55,7 +57,9 @@ public final class RunData implements AutoCloseable {
     }
 
     private static RunShards shards(RunSpec spec, Path dir, DataRecord known) throws IOException {
-        return RunShards.open(RunDataState.request(new RunId("folder"), spec, dir, known), ShardCopies.NONE);
+        return RunShards.open(
+                RunDataState.request(new RunId("folder"), spec, dir, known),
+                ShardCopies.NONE.with(FetchInputs.shards(ChildTasks.IN_PROCESS)));
     }
 
     /** The {@link #recipeDigest} alone, which needs neither the tokenizer nor the digest of an adapter's base. */

@@ -11,6 +11,7 @@ import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
@@ -73,7 +74,7 @@ public final class RunDataState {
         }
         ShardRequest request = new ShardRequest(
                 run,
-                spec.data().train(),
+                named(spec.data().train()),
                 List.of(),
                 known == null ? List.of() : known.first(),
                 file.toString(),
@@ -90,6 +91,13 @@ public final class RunDataState {
             }
         }
         return request;
+    }
+
+    /** Each node has its own copy of shards in S3. */
+    private static List<DataSpec.ShardSource> named(List<DataSpec.ShardSource> sets) {
+        return sets.stream()
+                .map(set -> new DataSpec.ShardSource(S3Cache.ofProcess().name(set.path()), set.weight()))
+                .toList();
     }
 
     /** Numbers of a sample; those of fine-tuning have marks besides ids. */
@@ -111,7 +119,7 @@ public final class RunDataState {
         int most = spec.train().validateEvery() > 0 ? spec.train().validateBatches() : 0;
         return sets.isEmpty()
                 ? null
-                : new ShardRequest.Validation(sets, most, spec.train().microBatch());
+                : new ShardRequest.Validation(named(sets), most, spec.train().microBatch());
     }
 
     /**

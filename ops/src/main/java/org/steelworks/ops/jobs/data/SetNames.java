@@ -1,9 +1,9 @@
 package org.steelworks.ops.jobs.data;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
 
 /**
@@ -29,8 +29,10 @@ record SetNames(List<DataSpec.ShardSource> sets) {
 
     private static boolean same(String named, String path) {
         try {
-            return Path.of(named).normalize().equals(Path.of(path).normalize());
-        } catch (InvalidPathException noPath) {
+            return Path.of(S3Cache.ofProcess().local(named))
+                    .normalize()
+                    .equals(Path.of(path).normalize());
+        } catch (IllegalArgumentException noPath) {
             return false;
         }
     }
@@ -39,7 +41,7 @@ record SetNames(List<DataSpec.ShardSource> sets) {
     String listed() {
         List<String> listed = new ArrayList<>();
         for (int number = 0; number < sets.size(); number++) {
-            listed.add(number + ": " + sets.get(number).path());
+            listed.add(number + ": " + S3Cache.ofProcess().name(sets.get(number).path()));
         }
         return String.join(", ", listed);
     }

@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.data;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.data.finetune.row.InputReport;
 
 /** How often a run reads each source of its training data. */
@@ -26,7 +27,11 @@ public record SourcePasses(List<Passes> sources) {
      * @param samples 0 where they are not known
      * @param passes 0 where they are not known
      */
-    public record Passes(String path, long samples, double passes) {}
+    public record Passes(String path, long samples, double passes) {
+        public Passes {
+            path = S3Cache.ofProcess().name(path);
+        }
+    }
 
     public SourcePasses {
         sources = List.copyOf(sources);

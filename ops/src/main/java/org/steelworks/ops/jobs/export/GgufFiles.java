@@ -88,10 +88,17 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         return new GgufFiles(file, modelfile, report.bytes(), notes);
     }
 
+    /** The names that the Modelfile of a GGUF file may get. */
+    public static List<String> modelfileNames(String file) {
+        return List.of(MODELFILE, file + "." + MODELFILE);
+    }
+
     /** An existing Modelfile may belong to another export or have the user's changes, so it is never replaced. */
     private static Path modelfilePath(Path file, byte[] text) throws IOException {
-        Path own = file.resolveSibling(file.getFileName() + "." + MODELFILE);
-        for (Path path : List.of(file.resolveSibling(MODELFILE), own)) {
+        List<Path> paths = modelfileNames(file.getFileName().toString()).stream()
+                .map(file::resolveSibling)
+                .toList();
+        for (Path path : paths) {
             boolean same = Files.isRegularFile(path)
                     && Files.size(path) == text.length
                     && Arrays.equals(Files.readAllBytes(path), text);
@@ -99,7 +106,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                 return path;
             }
         }
-        throw taken(own);
+        throw taken(paths.get(paths.size() - 1));
     }
 
     private static void requireFree(Path file) throws FileAlreadyExistsException {

@@ -9,6 +9,7 @@ import org.steelworks.checkpoint.huggingface.ModelUsage;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.data.finetune.example.TemplateRule;
@@ -32,8 +33,10 @@ public record StartingModel(
     public static StartingModel of(ModelSource model) throws IOException {
         Path named = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
-        if (HubName.ofSnapshot(init).isPresent() && !RepositoryFiles.usable(init, HubPart.MODEL)) {
-            // recipes are read, and examples shown, before the weights of a hub model are downloaded
+        boolean downloaded =
+                HubName.ofSnapshot(init).isPresent() || S3Cache.ofProcess().holds(init);
+        if (downloaded && !RepositoryFiles.usable(init, HubPart.MODEL)) {
+            // recipes are read, and examples shown, before the weights are downloaded
             Path tokenizer = named == null ? init : named;
             return new StartingModel(model, tokenizer, ChatTemplateText.in(tokenizer), ModelUsage.generationOf(init));
         }

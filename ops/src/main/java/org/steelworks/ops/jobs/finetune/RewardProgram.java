@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.ops.jobs.machine.NodeTokens;
+import org.steelworks.ops.jobs.s3.S3Credentials;
 
 /**
  * A user's program that gives rewards: one line in, one number out. It may end after each answer, or stay and be asked line by
@@ -181,6 +182,7 @@ final class RewardProgram implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command);
         // a number that waits in a buffer of Python's would never come
         builder.environment().put("PYTHONUNBUFFERED", "1");
+        S3Credentials.removeFrom(builder.environment());
         if (confined) {
             NodeTokens.removeFrom(builder.environment());
         }

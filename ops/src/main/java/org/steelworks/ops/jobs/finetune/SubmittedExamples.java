@@ -14,6 +14,7 @@ import org.steelworks.data.finetune.example.ExampleSurvey;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.s3.S3Input;
 
 /** The files and fields of a submitted recipe, as the API reports them. Blocks on the disk. */
 public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNode>> {
@@ -37,7 +38,9 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
         List<JsonNode> reports = new ArrayList<>();
         for (int i = 0; i < stages.size(); i++) {
             RunSpec run = stages.get(i).spec();
-            if (run.kind().tunes() && run.fork() == null) {
+            if (run.kind().tunes()
+                    && run.fork() == null
+                    && S3Input.examples(run).isEmpty()) {
                 ObjectNode report = json(ExampleSurvey.of(
                         run.examples(),
                         run.kind(),

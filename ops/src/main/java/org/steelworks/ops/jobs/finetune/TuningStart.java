@@ -19,6 +19,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
@@ -115,10 +116,14 @@ public final class TuningStart {
         }
     }
 
-    /** Copies a Hugging Face folder into a run that has no {@code start}. The files of an upload never change, so they are linked. */
+    /** Copies a Hugging Face folder into a run that has no {@code start}. The files of an upload or the S3 cache never change, so they are linked. */
     public static void copyModel(ModelSource model, Path run) throws IOException {
+        Path init = Path.of(model.init());
         StartCopy.make(
-                Path.of(model.init()), model.spec(), !UploadId.in(model.init()).isEmpty(), run);
+                init,
+                model.spec(),
+                !UploadId.in(model.init()).isEmpty() || S3Cache.ofProcess().holds(init),
+                run);
     }
 
     private static Path keep(ModelSource model, Path run) throws IOException {

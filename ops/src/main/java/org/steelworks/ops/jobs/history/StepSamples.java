@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -25,6 +26,9 @@ import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.shard.SampleFinder;
 import org.steelworks.ops.jobs.data.RunDataState;
 import org.steelworks.ops.jobs.files.RunTokenizer;
+import org.steelworks.ops.jobs.s3.S3Copies;
+import org.steelworks.ops.jobs.s3.S3Input;
+import org.steelworks.ops.jobs.s3.S3Progress;
 import org.steelworks.ops.jobs.verify.RecordedRun;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -34,6 +38,7 @@ public final class StepSamples implements AutoCloseable {
     private final RecordedRun run;
     private final RunSpec spec;
     private final SampleFinder finder;
+    private final S3Copies copies = new S3Copies(S3Progress.NONE);
     /** Null where the run has none. */
     private final Tokenizer tokenizer;
 
@@ -45,13 +50,22 @@ public final class StepSamples implements AutoCloseable {
                 record.ledger(RunDataState.weights(spec), spec.train().globalBatch());
         List<Path> roots = paths(run);
         this.finder = new SampleFinder(
-                record,
-                ledger,
-                SampleOrder.of(spec.data().order(), spec.train().seed(), ledger),
-                spec.objective() == null
-                        ? spec.data().blockLength()
-                        : spec.objective().sampleLength(),
-                roots);
+                        record,
+                        ledger,
+                        SampleOrder.of(spec.data().order(), spec.train().seed(), ledger),
+                        spec.objective() == null
+                                ? spec.data().blockLength()
+                                : spec.objective().sampleLength(),
+                        roots)
+                .fetching(this::fetch);
+        if (RunTokenizer.places(run.dir()).isEmpty() && !S3Copies.areComplete(S3Input.shards(spec, S3Input.Part.ALL))) {
+            try {
+                fetch(file -> file.getParent().endsWith(RunTokenizer.FOLDER));
+            } catch (IOException | RuntimeException e) {
+                copies.close();
+                throw e;
+            }
+        }
         // steel pack leaves the tokenizer beside the shards
         Optional<Path> words = Stream.concat(
                         RunTokenizer.places(run.dir()).stream(),
@@ -59,6 +73,14 @@ public final class StepSamples implements AutoCloseable {
                 .filter(Files::isDirectory)
                 .findFirst();
         this.tokenizer = words.isEmpty() ? null : Tokenizer.open(words.get());
+    }
+
+    /** A step needs few shards, so only those are downloaded. */
+    private void fetch(Predicate<Path> wanted) throws IOException {
+        for (S3Input input :
+                S3Input.among(spec.data().train().stream().map(DataSpec.ShardSource::path), S3Input.Part.ALL)) {
+            copies.fetch(input.url(), wanted);
+        }
     }
 
     /** The files and folders that hold a run's samples. */
@@ -168,6 +190,7 @@ public final class StepSamples implements AutoCloseable {
     @Override
     public void close() {
         finder.close();
+        copies.close();
         if (tokenizer != null) {
             tokenizer.close();
         }

@@ -14,7 +14,7 @@ import java.util.Optional;
  * The right to write one blob of the cache. It is a {@code flock}, as in {@code huggingface_hub}: Linux keeps Java's own
  * file locks apart from those. It also excludes other threads, and it ends with its process.
  */
-final class BlobLock implements AutoCloseable {
+public final class BlobLock implements AutoCloseable {
     private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int O_RDWR_CLOEXEC = 2 | O_RDONLY_CLOEXEC;
     private static final int GROUP_WRITABLE = 0664;
@@ -39,7 +39,7 @@ final class BlobLock implements AutoCloseable {
     }
 
     /** Takes the lock; empty where somebody else has it. */
-    static Optional<BlobLock> tryTake(Path file) throws IOException {
+    public static Optional<BlobLock> tryTake(Path file) throws IOException {
         Files.createDirectories(file.getParent());
         if (!Files.exists(file)) {
             Files.write(file, new byte[0], StandardOpenOption.CREATE);

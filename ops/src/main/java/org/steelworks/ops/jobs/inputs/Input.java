@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.inputs;
 import java.nio.file.Path;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.s3.S3Url;
 
 /** One thing outside its recipe that a job uses. Paths are absolute. */
 public sealed interface Input {
@@ -14,6 +15,9 @@ public sealed interface Input {
 
     /** A model on the hub, or its copy in the cache. */
     record HubModel(String key, HubName name) implements Input {}
+
+    /** An object in S3, or a folder of them. No object there can name further inputs. */
+    record Stored(String key, S3Url url, boolean writes) implements Input {}
 
     /** A reward command. */
     record Program(RecipeUse.Program command) implements Input {

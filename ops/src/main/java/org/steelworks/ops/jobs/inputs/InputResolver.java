@@ -37,6 +37,7 @@ import org.steelworks.core.recipe.RecipeUses;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.growth.DataRecord;
+import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.ops.jobs.child.TaskProgress;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -109,10 +110,17 @@ public final class InputResolver {
                         use -> !(use instanceof RecipeUse.File file && file.purpose() == Purpose.FORKED_RUN)))
                 .forEach(this::follow);
         return new JobInputs(
-                all(Input.Read.class, read -> read.path().normalize().toString()),
-                all(Input.RunOutput.class, output -> output.run().toString()),
+                withStored(all(Input.Read.class, read -> read.path().normalize().toString()), false),
+                withStored(all(Input.RunOutput.class, output -> output.run().toString()), true),
                 all(Input.HubModel.class, model -> model.name().repository()),
                 all(Input.Program.class, program -> program.command().resolved()));
+    }
+
+    private List<String> withStored(List<String> paths, boolean writes) {
+        Stream<String> urls = all(Input.Stored.class, stored -> stored).stream()
+                .filter(stored -> stored.writes() == writes)
+                .map(stored -> stored.url().toString());
+        return Stream.concat(paths.stream(), urls).distinct().toList();
     }
 
     private <I extends Input, T> List<T> all(Class<I> type, Function<I, T> value) {
@@ -149,6 +157,8 @@ public final class InputResolver {
     private void follow(RecipeUse use) {
         if (use instanceof RecipeUse.File file) {
             follow(file);
+        } else if (use instanceof RecipeUse.Stored stored) {
+            add(new Input.Stored(stored.key(), stored.url(), stored.writes()));
         } else {
             add(new Input.Program((RecipeUse.Program) use));
         }
@@ -318,6 +328,8 @@ public final class InputResolver {
             String inner = key + ": " + use.key();
             if (use instanceof RecipeUse.Program program) {
                 add(new Input.Program(new RecipeUse.Program(inner, program.written(), program.resolved())));
+            } else if (use instanceof RecipeUse.Stored stored && !stored.writes()) {
+                add(new Input.Stored(inner, stored.url(), false));
             } else if (use instanceof RecipeUse.File file && file.purpose() != Purpose.FORKED_RUN) {
                 if (file.purpose() == Purpose.VERIFIED_RUN) {
                     throw invalid(key, run, "is a verification, not a training run");
@@ -349,7 +361,8 @@ public final class InputResolver {
         if (record != null) {
             record.additions().stream()
                     .flatMap(addition -> addition.paths().stream())
-                    .forEach(path -> read(key, Path.of(path).toAbsolutePath()));
+                    .forEach(path ->
+                            read(key, ShardCopies.NONE.here(Path.of(path)).toAbsolutePath()));
         }
     }
 

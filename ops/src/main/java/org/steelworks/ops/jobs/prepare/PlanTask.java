@@ -15,6 +15,8 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFiles;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.TaskProgress;
+import org.steelworks.ops.jobs.s3.FetchInputs;
+import org.steelworks.ops.jobs.s3.S3Input;
 
 /**
  * Reads the operator recipe of a {@code prepare} job and plans its units. The units are sent as parts, because their list may
@@ -50,6 +52,7 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec wanted, Path dir, long maxU
             throw new IOException("recipe " + wanted.operators() + " is longer than " + RecipeReader.MAX_BYTES
                     + " characters, too long for a message between nodes: put long lists into files of their own");
         }
+        new FetchInputs(S3Input.among(wanted.inputs().stream(), S3Input.Part.ALL)).run(progress);
         AtomicLong opened = new AtomicLong();
         PreparePlan plan = PreparePlan.of(spec(recipe), path -> {
             progress.activity("reading " + path);

@@ -39,7 +39,7 @@ public final class S3Storage implements AutoCloseable {
     /** A listing is held in memory, where this many objects take about 300 MB. */
     private static final int MAX_OBJECTS = 1_000_000;
 
-    private static final int FILES_AT_ONCE = 8;
+    static final int FILES_AT_ONCE = 8;
 
     private final Requests requests;
     private final long partBytes;
@@ -52,6 +52,10 @@ public final class S3Storage implements AutoCloseable {
     /** Sends no request. Throws {@link IllegalArgumentException} if a variable has an invalid value. */
     public static S3Storage open(S3Settings settings) {
         return new S3Storage(settings);
+    }
+
+    long partBytes() {
+        return partBytes;
     }
 
     /** All objects in a folder and below it, sorted by key. Markers of folders are left out. */
@@ -225,19 +229,11 @@ public final class S3Storage implements AutoCloseable {
 
     /** @param progress receives each further number of bytes, on any thread */
     public void uploadAll(Map<S3Url, Path> files, LongConsumer progress) throws IOException {
-        uploadAll(files, progress, (file, etag) -> {});
-    }
 
-    /** Is told of each finished file, on any thread. */
-    interface Finished {
-        void file(Path file, String etag) throws IOException;
-    }
-
-    void uploadAll(Map<S3Url, Path> files, LongConsumer progress, Finished finished) throws IOException {
         List<S3Url> urls = List.copyOf(files.keySet());
         Parallel.run(urls.size(), FILES_AT_ONCE, i -> {
             Path file = files.get(urls.get(i));
-            finished.file(file, upload(file, 0, Files.size(file), urls.get(i), progress));
+            upload(file, 0, Files.size(file), urls.get(i), progress);
         });
     }
 
@@ -251,15 +247,11 @@ public final class S3Storage implements AutoCloseable {
 
     /** @param progress receives each further number of bytes, on any thread */
     public void downloadAll(Map<Path, S3Object> files, LongConsumer progress) throws IOException {
-        downloadAll(files, progress, (file, etag) -> {});
-    }
 
-    void downloadAll(Map<Path, S3Object> files, LongConsumer progress, Finished finished) throws IOException {
         List<Path> targets = List.copyOf(files.keySet());
         Parallel.run(targets.size(), FILES_AT_ONCE, i -> {
             S3Object object = files.get(targets.get(i));
             new Download(requests, object, targets.get(i), partBytes, progress).run();
-            finished.file(targets.get(i), object.etag());
         });
     }
 

@@ -14,6 +14,8 @@ import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.history.JobReplay;
 import org.steelworks.ops.jobs.history.RunOrigin;
+import org.steelworks.ops.jobs.s3.FetchInputs;
+import org.steelworks.ops.jobs.s3.S3Input;
 
 /** Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed. */
 record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined)
@@ -42,6 +44,7 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined)
         if (refusal != null) {
             throw new IOException(refusal);
         }
+        new FetchInputs(S3Input.ofStart(recipe.spec(), TuningRun.isMade(dir))).run(progress);
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
         boolean wasEncoded = TuningRun.isMade(dir);
         RunSpec spec = TuningRun.prepared(

@@ -10,9 +10,11 @@ import java.util.stream.Stream;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.s3.S3Credentials;
 import org.steelworks.ops.jobs.upload.UploadSettings;
 import org.steelworks.ops.jobs.upload.UploadStore;
 
@@ -76,6 +78,8 @@ public final class Access {
         closed.addAll(SYSTEM);
         closed.addAll(settings.secrets());
         closed.addAll(hub.tokenFiles());
+        closed.addAll(S3Credentials.files(System.getenv()));
+        closed.add(S3Cache.ofProcess().root());
         closed.add(settings.nodeDir());
         String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
         closed.add(Path.of(config, "steel").toAbsolutePath().normalize());

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.s3.S3Url;
 
 /**
  * The settings of {@code steel.access}, and where the node keeps what they must not expose. All paths are absolute and normalized.
@@ -22,6 +23,8 @@ import org.steelworks.core.hub.HubName;
 public record AccessSettings(
         List<Path> readRoots,
         List<Path> writeRoots,
+        List<S3Url> s3ReadPrefixes,
+        List<S3Url> s3WritePrefixes,
         List<List<String>> rewardCommands,
         List<String> hubModels,
         int maxPriority,
@@ -30,6 +33,8 @@ public record AccessSettings(
         Set<Path> secrets) {
     static final String READ_ROOTS = "steel.access.read-roots";
     static final String WRITE_ROOTS = "steel.access.write-roots";
+    static final String S3_READ_PREFIXES = "steel.access.s3-read-prefixes";
+    static final String S3_WRITE_PREFIXES = "steel.access.s3-write-prefixes";
     static final String REWARD_COMMANDS = "steel.access.reward-commands";
     static final String HUB_MODELS = "steel.access.hub-models";
     static final String MAX_PRIORITY = "steel.access.max-priority";
@@ -49,6 +54,8 @@ public record AccessSettings(
         return new AccessSettings(
                 roots(config, READ_ROOTS),
                 roots(config, WRITE_ROOTS),
+                prefixes(config, S3_READ_PREFIXES),
+                prefixes(config, S3_WRITE_PREFIXES),
                 commands(config),
                 hubModels(config),
                 config.getInt(MAX_PRIORITY),
@@ -66,6 +73,14 @@ public record AccessSettings(
             roots.add(absolute(root));
         }
         return List.copyOf(roots);
+    }
+
+    private static List<S3Url> prefixes(Config config, String key) {
+        try {
+            return config.getStringList(key).stream().map(S3Url::parse).toList();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(key + " has " + e.getMessage(), e);
+        }
     }
 
     private static List<List<String>> commands(Config config) {

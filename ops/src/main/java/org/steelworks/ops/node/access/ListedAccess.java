@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.job.JobInputs;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.jobs.inputs.Input;
 import org.steelworks.ops.jobs.inputs.InputCheck;
 
@@ -28,6 +29,12 @@ record ListedAccess(JobInputs listed, ReadAccess links) implements InputCheck {
                     input,
                     model.name(),
                     listed.hubModels().contains(model.name().repository()));
+        } else if (input instanceof Input.Stored stored) {
+            List<String> urls = stored.writes() ? listed.writes() : listed.reads();
+            require(
+                    input,
+                    stored.url(),
+                    urls.stream().filter(S3Url::isUrl).map(S3Url::parse).anyMatch(url -> url.contains(stored.url())));
         } else if (input instanceof Input.Output output) {
             require(input, output.path(), isInside(listed.writes(), output.path()));
         } else if (input instanceof Input.RunOutput output) {

@@ -44,8 +44,8 @@ final class RecipeAccess implements InputCheck {
         return refusing(() -> {
             // a hub name or a word of a command means a file if the folder has one, which would reveal that it exists
             boolean probes = resolver.uses(text, name, folder).stream()
-                    .anyMatch(use ->
-                            !(use instanceof RecipeUse.File file) || file.hub().isPresent());
+                    .anyMatch(use -> use instanceof RecipeUse.Program
+                            || (use instanceof RecipeUse.File file && file.hub().isPresent()));
             // a folder that appears after this check, such as an upload, could supply such a file unchecked
             boolean usable =
                     access.reads().target(folder).filter(Files::isDirectory).isPresent();
@@ -67,6 +67,8 @@ final class RecipeAccess implements InputCheck {
             access.reads().require(read.key(), read.path());
         } else if (input instanceof Input.HubModel model) {
             hubModels.add(model);
+        } else if (input instanceof Input.Stored stored) {
+            access.requireStored(stored);
         } else if (input instanceof Input.Output output) {
             access.writes().requireInside(output.key(), output.path(), dir);
         } else if (input instanceof Input.RunOutput output) {

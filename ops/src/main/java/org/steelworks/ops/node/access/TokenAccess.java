@@ -5,13 +5,17 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeUse;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.Hub;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.Input;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 
 /**
@@ -89,6 +93,26 @@ public final class TokenAccess {
             throw result.refusal();
         }
         return result.value();
+    }
+
+    /** Checks a path of a run's data, which may be the node's copy of a folder in S3. */
+    public void requireData(String key, Path path) {
+        S3Cache.ofProcess()
+                .url(path)
+                .ifPresentOrElse(
+                        url -> requireStored(new Input.Stored(key, url, false)), () -> reads.require(key, path));
+    }
+
+    void requireStored(Input.Stored stored) {
+        List<S3Url> prefixes = stored.writes() ? settings.s3WritePrefixes() : settings.s3ReadPrefixes();
+        if (prefixes.stream().noneMatch(prefix -> prefix.contains(stored.url()))) {
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    stored.key() + ": the token '" + token + "' may not " + (stored.writes() ? "write to " : "read ")
+                            + stored.url(),
+                    "Ask an administrator to add the prefix to "
+                            + (stored.writes() ? AccessSettings.S3_WRITE_PREFIXES : AccessSettings.S3_READ_PREFIXES));
+        }
     }
 
     void requireProgram(RecipeUse.Program program) {

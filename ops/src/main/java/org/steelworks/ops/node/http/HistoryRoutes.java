@@ -124,7 +124,7 @@ public final class HistoryRoutes {
         }
         return read(new RunQuery.DataPaths(folder(job)))
                 .thenCompose(paths -> confinement.check(call, () -> job, access -> {
-                    paths.forEach(path -> access.reads().require("the data of job " + job.id(), path));
+                    paths.forEach(path -> access.requireData("the data of job " + job.id(), path));
                     return job;
                 }));
     }

@@ -22,7 +22,10 @@ import org.steelworks.data.feed.FeedAgent;
 import org.steelworks.data.feed.FeedHost;
 import org.steelworks.data.feed.FeedLimits;
 import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.ops.jobs.child.ChildTasks;
+import org.steelworks.ops.jobs.child.TaskSettings;
 import org.steelworks.ops.jobs.health.ActorHealth;
+import org.steelworks.ops.jobs.s3.FetchInputs;
 
 /** A node's media driver and the agent that feeds runs from it; outlives the node's actor systems. Any thread. */
 record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseable {
@@ -100,7 +103,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
                 throw new ConfigException.BadValue(copy.origin(), COPIES, e.getMessage(), e);
             }
         }
-        return new ShardCopies(copies);
+        return new ShardCopies(copies, FetchInputs.shards(ChildTasks.of(TaskSettings.from(config))));
     }
 
     /** Feeds runs from here; of other nodes, too, where the role is {@code data}. */

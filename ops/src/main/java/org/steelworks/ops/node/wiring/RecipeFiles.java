@@ -13,6 +13,7 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.recipe.Setting;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.PrepareSpec;
@@ -115,10 +116,15 @@ public final class RecipeFiles {
         }
     }
 
+    /** Data in S3 is downloaded when its job starts. */
+    private static boolean isMissing(Path path) {
+        return !Files.exists(path) && !S3Cache.ofProcess().holds(path);
+    }
+
     private void examples(String key, List<ExamplesSpec.Source> sources) {
         for (int i = 0; i < sources.size(); i++) {
             Path path = Path.of(sources.get(i).path());
-            if (!Files.exists(path)) {
+            if (isMissing(path)) {
                 add(key, key + "[" + i + "].path", "there is no " + path, "Correct the path", true);
             }
         }
@@ -128,7 +134,7 @@ public final class RecipeFiles {
         for (int set = 0; set < sets.size(); set++) {
             Path path = here.apply(Path.of(sets.get(set).path()));
             String element = key + "[" + set + "].path";
-            if (!Files.exists(path)) {
+            if (isMissing(path)) {
                 add(key, element, "there is no " + path, PACK, true);
             } else if (!holdsShards(path)) {
                 add(key, element, "the folder " + path + " holds no shards", PACK, true);
@@ -138,7 +144,7 @@ public final class RecipeFiles {
 
     /** A folder that cannot be listed counts as one with shards: whoever reads them says why it cannot. */
     private static boolean holdsShards(Path path) {
-        if (!Files.isDirectory(path)) {
+        if (!Files.isDirectory(path) || S3Cache.ofProcess().holds(path)) {
             return true;
         }
         try (Stream<Path> files = Files.walk(path, 2)) {
@@ -151,7 +157,7 @@ public final class RecipeFiles {
     private void cleaning(PrepareSpec cleaning) {
         for (int input = 0; input < cleaning.inputs().size(); input++) {
             Path path = Path.of(cleaning.inputs().get(input));
-            if (!Files.exists(path)) {
+            if (isMissing(path)) {
                 add("prepare.in", "prepare.in[" + input + "]", "there is no " + path, "Correct the path", true);
             }
         }

@@ -18,6 +18,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.HubSettings;
@@ -42,6 +43,8 @@ class JobInputsTest {
         Config config = ConfigFactory.parseMap(Map.of(
                         AccessSettings.READ_ROOTS,
                         List.of(root.toString()),
+                        AccessSettings.S3_READ_PREFIXES,
+                        List.of("s3://corpus/open/"),
                         AccessSettings.HUB_MODELS,
                         List.of("acme/*")))
                 .withFallback(ConfigFactory.load());
@@ -53,6 +56,33 @@ class JobInputsTest {
                 ChildTasks.IN_PROCESS);
         base = write("base/config.json", "{}").getParent();
         dir = outside.resolve("node/jobs/job");
+    }
+
+    @Test
+    void aJobReachesOnlyListedPrefixes() throws IOException {
+        String recipe =
+                "kind: sft\nmodel: {init: 's3://corpus/open/base'}\ndata: {train: [{path: 's3://corpus/open/rows'}]}\ntrain: {global_batch: 1}\n";
+        JobInputs inputs = submit(recipe);
+        assertThat(inputs.reads()).containsExactly("s3://corpus/open/base", "s3://corpus/open/rows");
+        assertThat(start(recipe, inputs)).isEqualTo(inputs);
+        assertThatThrownBy(() -> start(recipe.replace("/rows", "/rows2"), inputs))
+                .hasMessageContaining(UNLISTED);
+
+        for (String url : inputs.reads()) {
+            for (String other : List.of(
+                    "s3://corpus/open2",
+                    "s3://corpus",
+                    "s3://other/open",
+                    S3Cache.ofProcess().local(url))) {
+                assertThatThrownBy(() -> submit(recipe.replace(url, other)))
+                        .hasMessageContaining("may not read " + other);
+            }
+        }
+        assertThatThrownBy(() -> submit(recipe.replace("/rows", "/../rows"))).hasMessageContaining("'..'");
+        Path run = write("run/recipe.resolved.yaml", recipe.replace("open/rows", "closed"))
+                .getParent();
+        assertThatThrownBy(() -> submit(recipe + "fork: {run: " + run + ", step: 1}"))
+                .hasMessageContaining("may not read s3://corpus/closed");
     }
 
     @Test

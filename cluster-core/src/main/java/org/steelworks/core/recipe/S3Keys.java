@@ -1,0 +1,65 @@
+package org.steelworks.core.recipe;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ExamplesSpec;
+
+/** The keys that may name inputs in S3. A run reads their copies in the {@link S3Cache}. */
+public final class S3Keys {
+    private static final List<String> MODELS = List.of("model.config", "model.init", "model.tokenizer");
+    private static final List<String> DATA = List.of("data.train", "data.validation", "prepare.in");
+
+    /** Downloads what a recipe cannot be read without. */
+    public interface Descriptions {
+        /** Copies a model's configuration and tokenizer, but not its weights. */
+        void fetch(String key, S3Url model) throws IOException;
+    }
+
+    private S3Keys() {}
+
+    /** Whether a value is a URL although its key takes only local paths. */
+    static boolean isMisplaced(RecipeKey key, Object value) {
+        boolean path = key.type() instanceof PathTypes.PathText || key.type() instanceof PathTypes.ModelText;
+        return path && !MODELS.contains(key.path()) && value instanceof String text && S3Url.isUrl(text);
+    }
+
+    /** Replaces the URLs that a run has no copy of in its own folder. */
+    static void useCopies(RecipeValues values, Descriptions descriptions) {
+        S3Cache cache = S3Cache.ofProcess();
+        for (String key : MODELS) {
+            if (values.get(key) instanceof String text && S3Url.isUrl(text)) {
+                values.useCopy(key, text, cache.local(text));
+                try {
+                    descriptions.fetch(key, S3Url.parse(text));
+                } catch (IOException | IllegalArgumentException e) {
+                    values.contradiction(key, e.getMessage(), "See docs/guides/object-storage.md");
+                    values.refuseIfWrong();
+                }
+            }
+        }
+        for (String key : DATA) {
+            if (values.get(key) instanceof List<?> sources) {
+                values.useCopy(key, sources, withPaths(sources, cache::local));
+            }
+        }
+    }
+
+    /** The value of a data key with each path replaced. */
+    static List<Object> withPaths(List<?> sources, UnaryOperator<String> replace) {
+        return sources.stream().map(source -> withPath(source, replace)).toList();
+    }
+
+    private static Object withPath(Object source, UnaryOperator<String> replace) {
+        if (source instanceof DataSpec.ShardSource shards) {
+            return new DataSpec.ShardSource(replace.apply(shards.path()), shards.weight());
+        }
+        if (source instanceof ExamplesSpec.Source examples) {
+            return new ExamplesSpec.Source(replace.apply(examples.path()), examples.weight(), examples.learn());
+        }
+        return replace.apply((String) source);
+    }
+}

@@ -1,0 +1,49 @@
+package org.steelworks.core.s3;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.core.hub.HubCache;
+
+/** Where a machine keeps its copies of S3 objects. A recipe's text has the URL, and its {@code RunSpec} the path of the copy. */
+public record S3Cache(Path root) {
+    /** The environment variable that names the folder. */
+    public static final String VARIABLE = "STEEL_S3_CACHE";
+
+    public static S3Cache ofProcess() {
+        HubCache variables = HubCache.ofProcess();
+        return new S3Cache(
+                variables.path(VARIABLE).orElseGet(() -> variables.userCaches().resolve("steelworks/s3")));
+    }
+
+    private Path objects() {
+        return root.resolve("objects");
+    }
+
+    /** The place of the copy, which may not exist. */
+    public Path path(S3Url url) {
+        return objects().resolve(url.bucket()).resolve(url.key());
+    }
+
+    /** The inverse of {@link #path}; empty for a path outside the cache. */
+    public Optional<S3Url> url(Path path) {
+        if (!path.startsWith(objects()) || path.equals(objects())) {
+            return Optional.empty();
+        }
+        String[] parts = objects().relativize(path).toString().split("/", 2);
+        return Optional.of(new S3Url(parts[0], parts.length == 1 ? "" : parts[1]));
+    }
+
+    public boolean holds(Path path) {
+        return url(path).isPresent();
+    }
+
+    /** What recipes and other machines call a path: its URL if it is in the cache. */
+    public String name(String path) {
+        return url(Path.of(path)).map(S3Url::toString).orElse(path);
+    }
+
+    /** The inverse of {@link #name}. */
+    public String local(String name) {
+        return S3Url.isUrl(name) ? path(S3Url.parse(name)).toString() : name;
+    }
+}

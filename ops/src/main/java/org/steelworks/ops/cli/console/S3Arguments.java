@@ -1,0 +1,109 @@
+package org.steelworks.ops.cli.console;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.jobs.finetune.TuningRun;
+import org.steelworks.ops.jobs.machine.ByteSize;
+import org.steelworks.ops.jobs.s3.S3Copies;
+import org.steelworks.ops.jobs.s3.S3Input;
+import org.steelworks.ops.jobs.s3.S3Progress;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.TypeConversionException;
+
+/** The S3 URLs of a command, and the progress of their transfers. */
+public final class S3Arguments {
+    private S3Arguments() {}
+
+    /** For an option that takes URLs too. {@link S3Url#givenAs} tells them apart. */
+    public static final class PathOrUrl implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String text) {
+            try {
+                return Path.of(S3Url.isUrl(text) ? S3Url.parse(text).toString() : text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
+    }
+
+    /** For all other options, which would take a URL for a local folder named {@code s3:}. */
+    public static Path localPath(String text) {
+        if (S3Url.isUrl(text)) {
+            throw new TypeConversionException("an S3 URL is not supported here: give a local path");
+        }
+        return Path.of(text);
+    }
+
+    /** Downloads the inputs that are in S3, and returns local paths for all. */
+    public static List<Path> local(CommandSpec command, List<Path> inputs) throws IOException {
+        List<Path> local = inputs.stream()
+                .map(path -> S3Url.givenAs(path).map(S3Cache.ofProcess()::path).orElse(path))
+                .toList();
+        fetch(command, S3Input.among(local.stream().map(Path::toString), S3Input.Part.ALL));
+        return local;
+    }
+
+    /** Downloads what a run in this folder lacks. */
+    public static void fetchForRun(CommandSpec command, RunSpec run, Path dir) throws IOException {
+        List<S3Input> inputs = new ArrayList<>(S3Input.ofStart(run, TuningRun.isMade(dir)));
+        List<S3Input> shards = S3Input.shards(run, S3Input.Part.ALL);
+        if ((run.fork() == null && !KeptInputs.hasBegun(dir)) || !S3Copies.areComplete(shards)) {
+            inputs.addAll(shards);
+        }
+        fetch(command, inputs);
+    }
+
+    /** Downloads what is needed to describe a run's data: its examples, or the indexes of its shards. */
+    public static void fetchForPreview(CommandSpec command, RunSpec run) throws IOException {
+        fetch(command, run.kind().tunes() ? S3Input.examples(run) : S3Input.shards(run, S3Input.Part.INDEX));
+    }
+
+    private static void fetch(CommandSpec command, List<S3Input> inputs) throws IOException {
+        if (!inputs.isEmpty()) {
+            try (Progress progress = new Progress(command, "downloading");
+                    S3Copies copies = new S3Copies(progress)) {
+                copies.fetch(inputs);
+            }
+        }
+    }
+
+    /** Shows transfers on standard error. */
+    public static final class Progress implements S3Progress, AutoCloseable {
+        private final CommandSpec command;
+        private final String verb;
+        private S3Url shown;
+        private ProgressLine line;
+
+        public Progress(CommandSpec command, String verb) {
+            this.command = command;
+            this.verb = verb;
+        }
+
+        @Override
+        public void bytes(S3Url url, long done, long total) {
+            if (!url.equals(shown)) {
+                close();
+                shown = url;
+                line = Invocation.of(command).progress(verb);
+                if (!Invocation.of(command).quiet()) {
+                    command.commandLine().getErr().println(verb + " " + url + " (" + ByteSize.text(total) + ")");
+                }
+            }
+            line.show(done, total, ByteSize.text(done) + " of " + ByteSize.text(total));
+        }
+
+        @Override
+        public void close() {
+            if (line != null) {
+                line.close();
+            }
+        }
+    }
+}
