@@ -207,7 +207,16 @@ public enum ReasonCode {
     // Preprocessing jobs
     PREPARE_STARTS("the job splits its inputs into units"),
     PREPARE_SCANNING("the job has examined {0} input files"),
-    PREPARE_PUBLISHING("the job is searching for duplicates and writing its result"),
+    PREPARE_SEARCHING("duplicate search, stage {0} of {1}: {2} of {3} tasks"),
+    PREPARE_SEARCH_STAGE("stage {0} of the duplicate search"),
+    PREPARE_PUBLISHING("writing the result: {0} of {1} units"),
+    PREPARE_DISK_SMALL(
+            "warning: the disk of {0} may be too small. The job needs about {1} if it keeps all text, and {2} is free."
+                    + " Free disk space, or choose another output folder"),
+    PREPARE_HUGE_FILE(
+            "warning: {0} ({1}) cannot be split, because of its compression, format or encoding. One node cleans it,"
+                    + " and starts it again after an interruption. Split it, or store it as uncompressed JSON lines in UTF-8."
+                    + " Such files above 1 GB: {2}"),
     PREPARE_PLANNED("the job processes {0:input} with {1} and writes to {2}"),
     PREPARE_RULES_CHANGED(
             "the unfinished job in {0} starts again, because this release reads and cleans by changed rules"),

@@ -3,6 +3,7 @@ package org.steelworks.data.clean.actor;
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.read.unit.Unit;
@@ -17,6 +18,7 @@ final class CleaningProgress {
     private long bytesDone;
     private long documents;
     private long kept;
+    private Reason finishing = Reason.NONE;
 
     CleaningProgress(PreparePlan plan) {
         this.unitsTotal = plan.units().size();
@@ -41,9 +43,17 @@ final class CleaningProgress {
         bytesInWork.remove(attempt);
     }
 
+    void searching(int stage, int stages, int tasksDone, int tasks) {
+        finishing = ReasonCode.PREPARE_SEARCHING.of(stage, stages, tasksDone, tasks);
+    }
+
+    void publishing(int unitsWritten) {
+        finishing = ReasonCode.PREPARE_PUBLISHING.of(unitsWritten, unitsTotal);
+    }
+
     PrepareProgress now(int nodes, Reason heldUp) {
         long partly = bytesInWork.values().stream().mapToLong(Long::longValue).sum();
         return new PrepareProgress(
-                unitsDone, unitsTotal, bytesDone + partly, bytesTotal, documents, kept, nodes, heldUp);
+                unitsDone, unitsTotal, bytesDone + partly, bytesTotal, documents, kept, nodes, heldUp, finishing);
     }
 }

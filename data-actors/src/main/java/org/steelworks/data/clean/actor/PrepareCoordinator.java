@@ -3,11 +3,11 @@ package org.steelworks.data.clean.actor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -18,8 +18,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.data.clean.Deduplicator;
+import org.steelworks.data.clean.duplicates.SearchFolder;
+import org.steelworks.data.clean.duplicates.SearchStage;
+import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.flow.FailureText;
 import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.clean.flow.PrepareFlow;
@@ -28,6 +33,7 @@ import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.ProgressListener;
 import org.steelworks.data.clean.flow.ProgressListener.NodeNews;
 import org.steelworks.data.clean.flow.ProgressListener.What;
+import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitLedger;
@@ -36,7 +42,8 @@ import org.steelworks.data.read.unit.UnitTracker;
 
 /**
  * Hands out the units of one cleaning, to its own process or to the data nodes of the cluster as they come and go, records
- * what is done, and publishes the result when all are. A failed unit is tried again, {@value #ATTEMPTS} times in all; that a
+ * what is done, and publishes the result. Between the two, it hands out the tasks of the duplicate search in the same way, one
+ * stage after the other. A failed unit is tried again, {@value #ATTEMPTS} times in all; that a
  * node left, refused or was busy is no failure of a unit. A run that cannot go on ends when no unit is in work in this
  * process any more; nodes elsewhere give theirs up by themselves, and what they still write bears the names of attempts that
  * nobody waits for. Blocks on the ledger: spawn on the blocking dispatcher.
@@ -55,7 +62,8 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private static final String OWN_PROCESS = "own process";
 
-    sealed interface Command permits Reported, ChildOver, Hosts, OpenAgain, Stop, TryAgain, Published, NotPublished {}
+    sealed interface Command
+            permits Reported, ChildOver, Hosts, OpenAgain, Stop, TryAgain, NextStage, Written, Published, StepFailed {}
 
     /** Ends the run; units that are done stay done. */
     record Stop() implements Command {}
@@ -70,9 +78,14 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private record TryAgain(int unit) implements Command {}
 
+    /** @param missing the tasks of the next stage that are not done; empty if the search is complete */
+    private record NextStage(List<SearchStage> stages, List<SearchTask> missing) implements Command {}
+
+    private record Written(int units) implements Command {}
+
     private record Published(PrepareReport report) implements Command {}
 
-    private record NotPublished(Throwable cause) implements Command {}
+    private record StepFailed(Throwable cause) implements Command {}
 
     /**
      * What a run is made of. {@code end} gets the report or the failure; all but the first call have no effect.
@@ -99,7 +112,17 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     private final ActorRef<UnitReport> reports;
     private final Map<String, ActorRef<?>> children = new HashMap<>();
     private final CleaningProgress progress;
-    private boolean publishing;
+    /** Aborts the search tasks of this process, by attempt. */
+    private final Map<String, Runnable> searches = new HashMap<>();
+    /** Null until the search is planned. */
+    private List<SearchStage> stages;
+    /** The stage whose tasks the tracker holds; null while it holds units. */
+    private SearchStage stage;
+
+    private int tasksDone;
+    /** Whether a thread prepares the next stage or publishes. */
+    private boolean inStep;
+
     private Optional<PrepareFailure> ending = Optional.empty();
 
     static Behavior<Command> create(Work work) {
@@ -144,8 +167,10 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(OpenAgain.class, this::onOpenAgain)
                 .onMessage(TryAgain.class, this::onTryAgain)
+                .onMessage(NextStage.class, this::onNextStage)
+                .onMessage(Written.class, this::onWritten)
                 .onMessage(Published.class, this::onPublished)
-                .onMessage(NotPublished.class, this::onNotPublished)
+                .onMessage(StepFailed.class, this::onStepFailed)
                 .onMessage(Stop.class, this::onStop)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
@@ -155,25 +180,47 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         if (ending.isPresent()) {
             return endWhenIdle();
         }
-        book.deal().forEach(this::begin);
+        book.deal().forEach(stage == null ? this::begin : this::beginSearch);
         tellProgress();
-        if (book.isAllDone() && !publishing) {
-            publish();
+        if (book.isAllDone() && !inStep) {
+            advance();
         }
         return this;
     }
 
     private void begin(UnitTracker.Deal deal) {
         Unit unit = work.plan().units().get(deal.unit());
-        ActorRef<?> child;
         if (work.places() instanceof UnitPlaces.DataNodes remote) {
-            UnitOrder order =
-                    UnitOrder.of(work.plan(), work.folder(), remote.recipe(), unit, work.owner(), deal.attempt());
-            child = getContext()
-                    .spawn(RemoteUnit.create(nodes.host(deal.place()), order, reports), "unit-" + deal.attempt());
+            send(deal, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), unit, work.owner(), deal.attempt()));
         } else {
-            child = getContext().spawn(UnitActor.create(flow, unit, deal.attempt(), reports), "unit-" + deal.attempt());
+            spawn(deal, UnitActor.create(flow, unit, deal.attempt(), reports));
         }
+    }
+
+    private void beginSearch(UnitTracker.Deal deal) {
+        SearchTask task = new SearchTask(stage, deal.unit());
+        if (work.places() instanceof UnitPlaces.DataNodes remote) {
+            send(deal, UnitOrder.of(work.plan(), work.folder(), remote.recipe(), task, work.owner(), deal.attempt()));
+        } else {
+            List<Deduplicator> deduplicators =
+                    SearchGroup.deduplicators(work.plan()).get(stage.group());
+            SearchWork search = new SearchWork(work.folder(), deduplicators, task, deal.attempt(), tasksPerPlace());
+            searches.put(deal.attempt(), search.start(reports));
+        }
+    }
+
+    /** A data node returns the tasks for which it has no thread. */
+    private int tasksPerPlace() {
+        int tasks = Math.min(SearchWork.MAX_CONCURRENT, stage.size());
+        return flow == null ? tasks : Math.min(tasks, work.plan().spec().parallelism());
+    }
+
+    private void send(UnitTracker.Deal deal, UnitOrder order) {
+        spawn(deal, RemoteUnit.create(nodes.host(deal.place()), order, reports));
+    }
+
+    private void spawn(UnitTracker.Deal deal, Behavior<?> attempt) {
+        ActorRef<?> child = getContext().spawn(attempt, "unit-" + deal.attempt());
         children.put(deal.attempt(), child);
         getContext().watchWith(child, new ChildOver(deal.attempt()));
     }
@@ -200,8 +247,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> onDone(UnitReport.Done end, int number) {
-        Unit unit = work.plan().units().get(number);
-        if (flow == null && !SharedFiles.isThere(work.folder(), unit)) {
+        if (flow == null && !isThere(number)) {
             return onFailed(
                     end.attempt(),
                     number,
@@ -211,6 +257,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         }
         book.done(end.attempt());
         forget(end.attempt());
+        if (stage != null) {
+            return searched(tasksDone + 1);
+        }
         try {
             work.ledger().append(number, end.tally());
         } catch (IOException e) {
@@ -219,11 +268,34 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                             + "); free disk space or repair the disk, then start again: finished work is kept",
                     e);
         }
-        progress.done(unit, work.ledger().done().get(number));
+        progress.done(work.plan().units().get(number), work.ledger().done().get(number));
         return handOut();
     }
 
+    private boolean isThere(int number) {
+        return stage == null
+                ? SharedFiles.isThere(work.folder(), work.plan().units().get(number))
+                : SearchFolder.of(work.folder()).isDone(new SearchTask(stage, number));
+    }
+
+    /** The input file of a unit, or the stage of a search task. */
+    private Reason origin(int number) {
+        return stage == null
+                ? Reason.plain(work.plan().units().get(number).file().path().toString())
+                : ReasonCode.PREPARE_SEARCH_STAGE.of(stages.indexOf(stage) + 1);
+    }
+
+    private String describe(int number) {
+        if (stage != null) {
+            return "task " + number + " of " + origin(number) + " in "
+                    + work.plan().spec().out();
+        }
+        Unit unit = work.plan().units().get(number);
+        return "unit " + number + ", bytes " + unit.start() + " to " + unit.end() + " of " + origin(number) + ",";
+    }
+
     private void forget(String attempt) {
+        searches.remove(attempt);
         progress.over(attempt);
         ActorRef<?> child = children.remove(attempt);
         if (child != null) {
@@ -246,26 +318,15 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         if (changedModel.isPresent()) {
             return fail(changedModel.get(), null);
         }
-        Unit unit = work.plan().units().get(number);
         if (failures >= ATTEMPTS) {
             return fail(
-                    "unit " + number + ", bytes " + unit.start() + " to " + unit.end() + " of "
-                            + unit.file().path() + ", failed " + failures + " times: " + reason
+                    describe(number) + " failed " + failures + " times: " + reason
                             + "; remove the cause, then start again: finished work is kept",
                     null);
         }
-        getContext()
-                .getLog()
-                .warn(
-                        "unit {} of {} failed and is tried again: {}",
-                        number,
-                        unit.file().path(),
-                        reason);
+        getContext().getLog().warn("unit {} of {} failed and is tried again: {}", number, origin(number), reason);
         if (flow == null) {
-            tell(
-                    What.FAILED,
-                    place,
-                    ReasonCode.UNIT_RETRIED.of(number, unit.file().path(), reason));
+            tell(What.FAILED, place, ReasonCode.UNIT_RETRIED.of(number, origin(number), reason));
         }
         getContext()
                 .scheduleOnce(RETRY_AFTER.multipliedBy(failures), getContext().getSelf(), new TryAgain(number));
@@ -274,14 +335,17 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
 
     private Behavior<Command> onReturned(UnitReport.Returned returned, int number, String place) {
         if (returned.why() == UnitReport.Why.UNFIT) {
-            Optional<String> changed =
-                    changedModel().or(() -> changedHere(work.plan().units().get(number)));
+            Optional<String> changed = changedModel()
+                    .or(() -> stage == null ? changedHere(work.plan().units().get(number)) : Optional.empty());
             if (changed.isPresent()) {
                 return onFailed(returned.attempt(), number, place, changed.get());
             }
         }
         book.returned(returned.attempt());
         forget(returned.attempt());
+        if (stage != null && returned.why() == UnitReport.Why.BUSY && book.full(place)) {
+            return handOut();
+        }
         book.close(place);
         switch (returned.why()) {
             case BUSY -> later(BUSY, new OpenAgain(place));
@@ -320,8 +384,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private void tellMoved(int number, String place, Reason why) {
-        Unit unit = work.plan().units().get(number);
-        tell(What.MOVED, place, ReasonCode.UNIT_MOVED.of(number, unit.file().path(), why));
+        tell(What.MOVED, place, ReasonCode.UNIT_MOVED.of(number, origin(number), why));
     }
 
     private void tell(What what, String place, Reason reason) {
@@ -365,27 +428,64 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return handOut();
     }
 
+    private void advance() {
+        List<SearchStage> known = stages;
+        step("the duplicate search cannot continue", () -> {
+            List<SearchStage> all =
+                    known == null ? work.steps().planSearch(work.plan(), work.folder(), work.store()) : known;
+            return new NextStage(all, SearchFolder.of(work.folder()).advance(all));
+        });
+    }
+
+    private Behavior<Command> onNextStage(NextStage next) {
+        inStep = false;
+        stages = next.stages();
+        if (ending.isPresent()) {
+            return endWhenIdle();
+        }
+        if (next.missing().isEmpty()) {
+            publish();
+            return onWritten(new Written(0));
+        }
+        stage = next.missing().get(0).stage();
+        book.next(next.missing().stream().map(SearchTask::number).toList(), tasksPerPlace());
+        return searched(stage.size() - next.missing().size());
+    }
+
+    private Behavior<Command> searched(int tasks) {
+        tasksDone = tasks;
+        progress.searching(stages.indexOf(stage) + 1, stages.size(), tasksDone, stage.size());
+        return handOut();
+    }
+
     private void publish() {
-        publishing = true;
-        CompletableFuture<PrepareReport> published = CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        PrepareReport report = work.steps().publish(work.plan(), work.folder(), work.store());
-                        work.folder().remove();
-                        return report;
-                    } catch (IOException e) {
-                        throw new PrepareFailure(
-                                "the result cannot be published in "
-                                        + work.plan().spec().out() + " (" + e
-                                        + "); free disk space or repair the disk, then start again: finished work is kept",
-                                e);
-                    }
-                },
-                step -> Daemons.start("prepare-publish", step));
-        getContext()
-                .pipeToSelf(
-                        published,
-                        (report, failure) -> failure == null ? new Published(report) : new NotPublished(failure));
+        ActorRef<Command> self = getContext().getSelf();
+        step("the result cannot be published", () -> {
+            PrepareReport report = work.steps()
+                    .publish(work.plan(), work.folder(), work.store(), units -> self.tell(new Written(units)));
+            work.folder().remove();
+            return new Published(report);
+        });
+    }
+
+    /** Runs a step on a thread of its own. The run does not end before the step does. */
+    private void step(String failed, Futures.Blocking<Command> step) {
+        inStep = true;
+        getContext().pipeToSelf(Futures.supply(task -> Daemons.start("prepare-step", task), step), (next, failure) -> {
+            if (Futures.cause(failure) instanceof IOException e) {
+                return new StepFailed(new PrepareFailure(
+                        failed + " in " + work.plan().spec().out() + " (" + e
+                                + "); free disk space or repair the disk, then start again: finished work is kept",
+                        e));
+            }
+            return failure == null ? next : new StepFailed(failure);
+        });
+    }
+
+    private Behavior<Command> onWritten(Written written) {
+        progress.publishing(written.units());
+        tellProgress();
+        return this;
     }
 
     private Behavior<Command> onPublished(Published message) {
@@ -393,7 +493,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         return Behaviors.stopped();
     }
 
-    private Behavior<Command> onNotPublished(NotPublished message) {
+    private Behavior<Command> onStepFailed(StepFailed message) {
         work.end().accept(null, FailureText.cause(message.cause()));
         return Behaviors.stopped();
     }
@@ -407,6 +507,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
             ending = Optional.of(new PrepareFailure(message, cause));
             if (flow != null) {
                 flow.abort();
+                searches.values().forEach(Runnable::run);
             } else {
                 book.working().forEach(this::giveUp);
             }
@@ -422,7 +523,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> endWhenIdle() {
-        if (!book.working().isEmpty() || publishing) {
+        if (!book.working().isEmpty() || inStep) {
             return this;
         }
         ending.ifPresent(failure -> work.end().accept(null, failure));
@@ -430,6 +531,7 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
     }
 
     private Behavior<Command> onPostStop(PostStop signal) {
+        searches.values().forEach(Runnable::run);
         work.end()
                 .accept(
                         null,

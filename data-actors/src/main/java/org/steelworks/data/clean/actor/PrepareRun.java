@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.actor;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -27,8 +28,10 @@ import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
+import org.steelworks.data.clean.flow.SizeWarnings;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitLedger;
 import org.steelworks.data.read.unit.UnitStore;
@@ -135,6 +138,10 @@ public final class PrepareRun {
             folder.markRules(PreparePlan.OUTPUT_VERSION);
             String owner = UUID.randomUUID().toString();
             folder.own(owner);
+            List<Unit> remaining = plan.units().stream()
+                    .filter(unit -> !ledger.done().containsKey(unit.number()))
+                    .toList();
+            SizeWarnings.of(plan, remaining, freeBytes(spec.out())).forEach(listener::notice);
             FileChannel held = lock;
             spawn(
                     new PrepareCoordinator.Work(
@@ -162,6 +169,12 @@ public final class PrepareRun {
             // whoever waits for the report must hear of everything
             end(lock, null, new PrepareFailure("cleaning into " + spec.out() + " cannot start: " + e, e));
         }
+    }
+
+    /** Some network file systems report no size. */
+    private static long freeBytes(Path folder) {
+        File disk = folder.toAbsolutePath().toFile();
+        return disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace();
     }
 
     /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */

@@ -2,12 +2,16 @@ package org.steelworks.data.clean.actor;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.IntConsumer;
+import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 
@@ -25,8 +29,14 @@ public interface PrepareSteps {
         return ReportFile.complete(out, planDigest);
     }
 
+    /** See {@link SearchGroup#plan}. */
+    default List<SearchStage> planSearch(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
+        return SearchGroup.plan(plan, folder, store);
+    }
+
     /** See {@link Publication#publish}. */
-    default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
-        return new Publication(plan, folder, store).publish();
+    default PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, IntConsumer progress)
+            throws IOException {
+        return new Publication(plan, folder, store).publish(plan.spec().parallelism(), progress);
     }
 }

@@ -18,7 +18,7 @@ final class SharedFiles {
                     + " is not this job's folder on that node; input and output paths must lead to the same files "
                     + "on all data nodes");
         }
-        return difference(order.file());
+        return order.search() == null ? difference(order.file()) : Optional.empty();
     }
 
     /** How a file differs from what it was when the cleaning was planned, a sentence; empty where it does not. */

@@ -29,7 +29,7 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.DurableStore;
 
 /**
- * Does units of cleanings on a data node: one for each node with the role {@code data}, found through the receptionist.
+ * Does units and search tasks on a data node: one for each node with the role {@code data}, found through the receptionist.
  *
  * <p>Contract: {@link Do} may be repeated at will; an attempt is made at most once, and its end is told again to whoever
  * repeats. When the asker is gone, the attempt is given up and forgotten. Beyond as many units in work as the node has
@@ -65,7 +65,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     /** An attempt whose asker is there. */
     private static final class Held {
         private final Do order;
-        private PrepareFlow flow;
+        private Runnable abort = () -> {};
         private UnitReport end;
         private volatile boolean abandoned;
 
@@ -75,9 +75,7 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
 
         void abandon() {
             abandoned = true;
-            if (flow != null) {
-                flow.abort();
-            }
+            abort.run();
         }
     }
 
@@ -213,12 +211,18 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
         } else if (checked.obstacle() != null) {
             working.remove(checked.attempt());
             end(attempt, new UnitReport.Returned(checked.attempt(), UnitReport.Why.UNFIT, checked.obstacle()));
+        } else if (attempt.order.order().search() != null) {
+            attempt.abort = attempt.order
+                    .order()
+                    .searchWork(checked.recipe(), Math.max(FEWEST, threads))
+                    .start(reports);
         } else {
             UnitOrder order = attempt.order.order();
-            attempt.flow = new PrepareFlow(
+            PrepareFlow flow = new PrepareFlow(
                     order.plan(checked.recipe(), threads), order.unitFolder(), new DurableStore(), cleaning, nanoClock);
-            ActorRef<UnitActor.Command> unit = getContext()
-                    .spawnAnonymous(UnitActor.create(attempt.flow, order.unit(), checked.attempt(), reports));
+            attempt.abort = flow::abort;
+            ActorRef<UnitActor.Command> unit =
+                    getContext().spawnAnonymous(UnitActor.create(flow, order.unit(), checked.attempt(), reports));
             getContext().watchWith(unit, new Over(checked.attempt()));
         }
         return this;

@@ -3,6 +3,7 @@ package org.steelworks.data.clean.actor;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.clean.OperatorRecipe;
+import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareSpec;
@@ -23,8 +24,10 @@ import org.steelworks.text.encoding.Encoding;
  * @param attempt names this order; a node that has seen it does not do it twice
  * @param owner whose orders count in the folder now
  * @param folder of the plan's units, on a path that all nodes share
+ * @param piece the unit to clean; null in an order for a search task
+ * @param search the task of the duplicate search; null in an order for a unit
  */
-record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece piece) {
+record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece piece, SearchTask search) {
     /**
      * How the unit's records are read and cleaned.
      *
@@ -54,20 +57,12 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
 
     static UnitOrder of(
             PreparePlan plan, UnitFolder folder, RecipeText recipe, Unit unit, String owner, String attempt) {
-        InputSet set = plan.set(unit);
         InputFile file = unit.file();
         return new UnitOrder(
                 attempt,
                 owner,
                 folder.folder().toString(),
-                new Rules(
-                        recipe,
-                        set.recipeDigest(),
-                        set.name(),
-                        set.textField().name(),
-                        plan.spec().rules(),
-                        plan.spec().traceDocuments(),
-                        plan.spec().longestLine()),
+                rules(plan, plan.set(unit), recipe),
                 new Piece(
                         unit.number(),
                         unit.start(),
@@ -78,7 +73,35 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                         file.modifiedMs(),
                         file.format(),
                         file.container(),
-                        file.encoding()));
+                        file.encoding()),
+                null);
+    }
+
+    /** On data nodes, all input sets have the same recipe. */
+    static UnitOrder of(
+            PreparePlan plan, UnitFolder folder, RecipeText recipe, SearchTask task, String owner, String attempt) {
+        return new UnitOrder(
+                attempt,
+                owner,
+                folder.folder().toString(),
+                rules(plan, plan.spec().sets().get(0), recipe),
+                null,
+                task);
+    }
+
+    private static Rules rules(PreparePlan plan, InputSet set, RecipeText recipe) {
+        return new Rules(
+                recipe,
+                set.recipeDigest(),
+                set.name(),
+                set.textField().name(),
+                plan.spec().rules(),
+                plan.spec().traceDocuments(),
+                plan.spec().longestLine());
+    }
+
+    SearchWork searchWork(OperatorRecipe operators, int concurrent) {
+        return new SearchWork(unitFolder(), operators.deduplicators(), search, attempt, concurrent);
     }
 
     UnitFolder unitFolder() {
@@ -116,6 +139,6 @@ record UnitOrder(String attempt, String owner, String folder, Rules rules, Piece
                 .withRules(rules.reading())
                 .withTraceOf(rules.traceDocuments())
                 .withLongestLine(rules.longestLine());
-        return new PreparePlan(spec, List.of(unit()), "", List.of(), List.of());
+        return new PreparePlan(spec, List.of(unit()), "", List.of(), List.of(), 0);
     }
 }

@@ -2,6 +2,8 @@ package org.steelworks.data.clean.actor;
 
 import java.util.List;
 import org.steelworks.core.kryo.KryoVocabulary;
+import org.steelworks.data.clean.duplicates.SearchStage;
+import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
@@ -37,6 +39,9 @@ public final class UnitVocabulary implements KryoVocabulary {
                 UnitReport.Why.class,
                 UnitTally.class,
                 OperatorTally.class,
-                Encoding.class);
+                Encoding.class,
+                SearchTask.class,
+                SearchStage.class,
+                SearchStage.Step.class);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.actor;
 
+import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -8,7 +9,7 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.UnitTally;
 
-/** One attempt at a unit, in a form that can be copied to a child process. */
+/** One attempt at a unit or a search task, in a form that can be copied to a child process. */
 public final class UnitWork {
     /** A child keeps one recipe between units, so that the models of other jobs do not count against its memory limit. */
     private static final HostRecipes RECIPES = new HostRecipes(1);
@@ -30,9 +31,11 @@ public final class UnitWork {
         this.threads = threads;
     }
 
-    /** The path of the input file. */
-    public String file() {
-        return order.piece().path();
+    /** What the work does, for error messages. */
+    public String activity() {
+        return order.search() == null
+                ? "cleaning " + order.piece().path()
+                : "searching for duplicates in " + order.folder();
     }
 
     /**
@@ -40,10 +43,14 @@ public final class UnitWork {
      *
      * @param bytesRead receives the total so far
      */
-    public Result run(ActorSystem<?> system, LongConsumer bytesRead) {
+    public Result run(ActorSystem<?> system, LongConsumer bytesRead) throws IOException {
         HostRecipes.Check check = RECIPES.check(order);
         if (check.obstacle() != null) {
             return new Result(null, check.obstacle());
+        }
+        if (order.search() != null) {
+            order.searchWork(check.recipe(), 1).run();
+            return new Result(UnitTally.NONE, null);
         }
         ExecutorService cleaning = CleaningThreads.start(threads);
         try {

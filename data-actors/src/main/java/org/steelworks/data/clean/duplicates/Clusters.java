@@ -2,30 +2,23 @@ package org.steelworks.data.clean.duplicates;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Sets of numbers that grow together; each is known by its member that comes first, in whatever order they were joined. Any
- * thread may join.
- */
+/** Sets of numbers that grow together. Each is known by its smallest member. Its file is removed by {@link #close}. Not thread-safe. */
 final class Clusters implements Closeable {
     /** What a number points to, plus one; 0 is itself. */
     private final MappedLongs parents;
 
-    private final Rank rank;
+    private final Path file;
 
-    /** The order of the members. */
-    interface Rank {
-        long of(long number);
-    }
-
-    Clusters(Path file, long size, Rank rank) throws IOException {
+    Clusters(Path file, long size) throws IOException {
+        this.file = file;
         parents = new MappedLongs(file, size);
-        this.rank = rank;
     }
 
     /** The first member of the number's set. */
-    synchronized long first(long number) {
+    long first(long number) {
         long at = number;
         for (long parent = parents.get(at); parent != 0; parent = parents.get(at)) {
             long above = parents.get(parent - 1);
@@ -38,17 +31,17 @@ final class Clusters implements Closeable {
         return at;
     }
 
-    synchronized void join(long one, long other) {
+    void join(long one, long other) {
         long a = first(one);
         long b = first(other);
         if (a != b) {
-            boolean aFirst = rank.of(a) < rank.of(b);
-            parents.put(aFirst ? b : a, (aFirst ? a : b) + 1);
+            parents.put(Math.max(a, b), Math.min(a, b) + 1);
         }
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         parents.close();
+        Files.delete(file);
     }
 }

@@ -1,5 +1,7 @@
 package org.steelworks.data.clean.duplicates;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,34 +12,25 @@ import java.util.TreeMap;
  * documents come, the result is the same. Bounded; not thread-safe.
  */
 final class DroppedPairs {
-    private final long[] partEnds;
+    private final Ranges ranges;
     private final int most;
     private final List<TreeMap<Long, Long>> parts = new ArrayList<>();
 
     /**
-     * @param partEnds number of the first document behind each part, rising
+     * @param ranges the documents of each part
      * @param most pairs of a part
      */
-    DroppedPairs(long[] partEnds, int most) {
-        this.partEnds = partEnds;
+    DroppedPairs(Ranges ranges, int most) {
+        this.ranges = ranges;
         this.most = most;
-        for (int i = 0; i < partEnds.length; i++) {
+        for (int i = 0; i < ranges.size(); i++) {
             parts.add(new TreeMap<>());
         }
     }
 
-    /** One of the same parts and bound without pairs. */
-    DroppedPairs empty() {
-        return new DroppedPairs(partEnds, most);
-    }
-
-    /** @param other document that stands for it, or a number by which that is found later */
+    /** @param other document that stands for it */
     void offer(long dropped, long other) {
-        int part = 0;
-        while (dropped >= partEnds[part]) {
-            part++;
-        }
-        TreeMap<Long, Long> first = parts.get(part);
+        TreeMap<Long, Long> first = parts.get(ranges.indexOf(dropped));
         if (first.size() < most || dropped < first.lastKey()) {
             first.put(dropped, other);
             if (first.size() > most) {
@@ -51,12 +44,21 @@ final class DroppedPairs {
         return parts.get(part);
     }
 
-    /** Takes a pair. */
-    interface Sink {
-        void accept(long dropped, long other);
+    void write(Path file) throws IOException {
+        try (LongWriter out = new LongWriter(file)) {
+            for (Map<Long, Long> part : parts) {
+                for (Map.Entry<Long, Long> pair : part.entrySet()) {
+                    Buckets.writePair(out, pair.getValue(), pair.getKey());
+                }
+            }
+        }
     }
 
-    void each(Sink sink) {
-        parts.forEach(part -> part.forEach(sink::accept));
+    void read(Path file) throws IOException {
+        Buckets.read(file, (kept, document) -> {
+            if (document != kept) {
+                offer(document, kept);
+            }
+        });
     }
 }

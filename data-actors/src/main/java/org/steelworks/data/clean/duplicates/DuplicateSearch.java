@@ -1,47 +1,29 @@
 package org.steelworks.data.clean.duplicates;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.duplicates.SearchStage.Step;
 
 /**
- * Runs deduplicators one after the other over the signatures of all documents: each sees what the ones before left. The
- * result depends on signatures and their order alone. Not thread-safe.
+ * Divides the search for duplicates into stages of tasks. Each deduplicator sees what the ones before it left. The result depends
+ * on the signatures and their order alone. Any thread or process that sees the files can run a task.
+ *
+ * @param group distinguishes the searches that share a folder
+ * @param documentsPerTask a stage gets one task for so many documents, up to its limit
  */
-public final class DuplicateSearch {
-    /** 32 MiB, and as much again while sorting. */
-    public static final int MEMORY_LONGS = 4 << 20;
+public record DuplicateSearch(SignatureSource source, SearchFolder folder, int group, int documentsPerTask) {
+    private static final int DOCUMENTS_PER_TASK = 1 << 14;
+    private static final int MAX_SLICES = 1024;
+    /** The limit for the other stages. The task that writes the partitions has as many files open. */
+    private static final int MAX_TASKS = 64;
 
-    private final SignatureSource source;
-    private final List<Deduplicator> deduplicators;
-    private final Path folder;
-    private final int memoryLongs;
-    private final int threads;
-    private final Duplicates duplicates;
-    private final Related related;
-    /** Number, from 1, of the deduplicator at work. */
-    private int current;
-
-    private DuplicateSearch(
-            SignatureSource source,
-            List<Deduplicator> deduplicators,
-            Path folder,
-            int memoryLongs,
-            int threads,
-            Duplicates duplicates,
-            Related related) {
-        this.source = source;
-        this.deduplicators = deduplicators;
-        this.folder = folder;
-        this.memoryLongs = memoryLongs;
-        this.threads = threads;
-        this.duplicates = duplicates;
-        this.related = related;
-    }
+    private static final int MIN_SORT_LONGS = 1 << 16;
+    private static final int USUAL_SORT_LONGS = 1 << 21;
 
     /** Documents that are no duplicates of each other however much they are alike, such as the parts of a book. */
     @FunctionalInterface
@@ -49,191 +31,73 @@ public final class DuplicateSearch {
         boolean test(long document, long other);
     }
 
-    /**
-     * Searches. Takes a few sorts of the signatures.
-     *
-     * @param signatures files as {@link Signatures} has them, in the order of the inputs
-     * @param partEnds of the parts of the inputs for which pairs are wanted: how many documents all files have up to the end
-     *     of each; the last one's is that of all documents
-     * @param folder an empty one for temporary files and the result's
-     * @param memoryLongs held in memory at a time by all threads together, and once more while sorting
-     * @param threads that look for near hashes; what they find does not depend on them
-     * @param related whether a document stays beside the one that would be kept for it
-     */
-    public static Duplicates run(
-            List<Path> signatures,
-            long[] partEnds,
-            List<Deduplicator> deduplicators,
-            Path folder,
-            int memoryLongs,
-            int threads,
-            Related related)
-            throws IOException {
-        Duplicates duplicates = new Duplicates(folder.resolve("dropped"), partEnds, deduplicators.size());
-        try {
-            new DuplicateSearch(
-                            new SignatureSource(signatures, deduplicators, partEnds[partEnds.length - 1]),
-                            deduplicators,
-                            folder,
-                            memoryLongs,
-                            threads,
-                            duplicates,
-                            related)
-                    .run();
-            return duplicates;
-        } catch (IOException | RuntimeException e) {
-            duplicates.close();
-            throw e;
-        }
+    public DuplicateSearch(SignatureSource source, SearchFolder folder, int group) {
+        this(source, folder, group, DOCUMENTS_PER_TASK);
     }
 
-    private void run() throws IOException {
-        for (Deduplicator deduplicator : deduplicators) {
-            current++;
-            Likeness likeness = deduplicator.likeness();
-            if (likeness instanceof Likeness.Equal) {
-                dropEqual(deduplicator.signatureLongs(0));
-            } else if (likeness instanceof Likeness.Near near) {
-                dropNear(near);
-            } else if (likeness instanceof Likeness.AnyPairEqual) {
-                dropSharing(deduplicator.signatureLongs(0) / 2);
-            } else if (likeness instanceof Likeness.Verified verified) {
-                dropVerified(deduplicator, verified);
-            }
-        }
+    /** In the order in which they must run. */
+    public List<SearchStage> stages() {
+        return IntStream.range(0, source.deduplicators().size())
+                .boxed()
+                .flatMap(deduplicator -> Stream.of(Step.values()).map(step -> stage(deduplicator, step)))
+                .filter(stage -> stage.size() > 0)
+                .toList();
     }
 
-    /** Every document still there. */
-    private void each(SignatureSource.Sink sink) throws IOException {
-        source.each(current - 1, (document, signature) -> {
-            if (duplicates.droppedBy(document) == 0) {
-                sink.accept(document, signature);
-            }
-        });
-    }
-
-    /** Returns whether the document was dropped. */
-    private boolean drop(long document, long kept) {
-        if (related.test(document, kept)) {
-            return false;
-        }
-        duplicates.drop(document, kept, current);
-        return true;
-    }
-
-    private RecordSorter sorter(int longs) {
-        return new RecordSorter(folder, longs, memoryLongs);
-    }
-
-    private void dropEqual(int longs) throws IOException {
-        try (RecordSorter sorter = sorter(longs + 1)) {
-            long[] record = new long[longs + 1];
-            each((document, signature) -> {
-                System.arraycopy(signature, 0, record, 0, longs);
-                record[longs] = document;
-                sorter.add(record);
-            });
-            RecordSorter.Sorted sorted = sorter.sorted();
-            // the first document of those with equal signatures
-            long[] kept = new long[longs + 1];
-            for (boolean first = true; sorted.next(record); first = false) {
-                if (!first && Arrays.equals(kept, 0, longs, record, 0, longs)) {
-                    drop(record[longs], kept[longs]);
-                } else {
-                    System.arraycopy(record, 0, kept, 0, longs + 1);
-                }
-            }
-        }
-    }
-
-    /** The bands of all documents, sorted: documents with equal ones stand side by side. */
-    private void dropSharing(int pairs) throws IOException {
-        Path file = folder.resolve("clusters");
-        try (RecordSorter sorter = sorter(4);
-                Clusters clusters = new Clusters(file, source.documents(), document -> document)) {
-            each((document, signature) -> {
-                for (int pair = 0; pair < pairs; pair++) {
-                    int at = 2 * pair;
-                    sorter.add(pair, signature[at], signature[at + 1], document);
-                }
-            });
-            RecordSorter.Sorted sorted = sorter.sorted();
-            long[] record = new long[4];
-            long[] before = new long[4];
-            for (boolean first = true; sorted.next(record); first = false) {
-                if (!first && Arrays.equals(before, 0, 3, record, 0, 3)) {
-                    clusters.join(before[3], record[3]);
-                }
-                System.arraycopy(record, 0, before, 0, 4);
-            }
-            each((document, signature) -> {
-                long kept = clusters.first(document);
-                if (kept != document) {
-                    drop(document, kept);
-                }
-            });
-        }
-        Files.delete(file);
-    }
-
-    private void dropVerified(Deduplicator deduplicator, Likeness.Verified likeness) throws IOException {
-        try (VerifiedSearch search = new VerifiedSearch(likeness, folder, source.documents())) {
-            search.reserve(source.longs());
-            each((document, signature) -> search.add(document, signature, deduplicator.signatureLongs(signature[0])));
-            search.search(memoryLongs, this::drop);
-        }
-    }
-
-    private void dropNear(Likeness.Near near) throws IOException {
-        Path hashFile = folder.resolve("hashes");
-        Path firstFile = folder.resolve("firsts");
-        try (MappedLongs hashes = new MappedLongs(hashFile, source.documents());
-                MappedLongs firsts = new MappedLongs(firstFile, source.documents())) {
-            DroppedPairs equal = duplicates.morePairs();
-            long distinct = distinct(hashes, firsts, equal);
-            Path file = folder.resolve("clusters");
-            try (Clusters clusters = new Clusters(file, distinct, firsts::get)) {
-                new NearSearch(near, hashes, distinct, clusters, folder).join(memoryLongs, threads);
-                for (long i = 0; i < distinct; i++) {
-                    if (clusters.first(i) != i) {
-                        drop(firsts.get(i), firsts.get(clusters.first(i)));
-                    }
-                }
-                // what is equal to a document that was dropped as near is near to what stays
-                equal.each((document, hash) -> duplicates.pair(document, firsts.get(clusters.first(hash)), current));
-            }
-            Files.delete(file);
-        }
-        Files.delete(hashFile);
-        Files.delete(firstFile);
+    private SearchStage stage(int deduplicator, Step step) {
+        Deduplicator operator = source.deduplicators().get(deduplicator);
+        Likeness likeness = operator.likeness();
+        int limit =
+                switch (step) {
+                    case KEYS -> Math.min(MAX_SLICES, source.contents().size());
+                    case SORT -> Math.min(MAX_TASKS, KeyTable.keys(operator));
+                    case NEAR ->
+                        likeness instanceof Likeness.Near near
+                                ? Math.min(MAX_TASKS, HashBlocks.masks(near).size())
+                                : 0;
+                    case PARTITION -> likeness instanceof Likeness.Verified ? 1 : 0;
+                    case VERIFY -> likeness instanceof Likeness.Verified ? MAX_TASKS : 0;
+                    case MARK -> 1;
+                };
+        return new SearchStage(
+                group, deduplicator, step, (int) Math.min(limit, 1 + source.documents() / documentsPerTask));
     }
 
     /**
-     * Drops all but the first document of each hash; writes the hashes and their first documents.
-     *
-     * @param equal takes the first dropped documents with the place of their hash
+     * The memory for one of so many concurrent tasks. Together they sort in at most a quarter of the heap. Within that, the memory
+     * grows with the square root of the corpus, so that a merge can read its runs in pieces of 256 KiB.
      */
-    private long distinct(MappedLongs hashes, MappedLongs firsts, DroppedPairs equal) throws IOException {
-        long distinct = 0;
-        try (RecordSorter sorter = sorter(2)) {
-            each((document, signature) -> sorter.add(signature[0], document));
-            RecordSorter.Sorted sorted = sorter.sorted();
-            long[] record = new long[2];
-            while (sorted.next(record)) {
-                boolean equals = distinct > 0 && hashes.get(distinct - 1) == record[0];
-                if (equals && related.test(record[1], firsts.get(distinct - 1))) {
-                    continue;
-                }
-                if (equals) {
-                    duplicates.mark(record[1], current);
-                    equal.offer(record[1], distinct - 1);
-                } else {
-                    hashes.put(distinct, record[0]);
-                    firsts.put(distinct, record[1]);
-                    distinct++;
-                }
-            }
-        }
-        return distinct;
+    public int memoryLongs(int concurrent) {
+        long share = Runtime.getRuntime().maxMemory() / 4 / concurrent / (2 * Long.BYTES);
+        long wanted = Math.max(USUAL_SORT_LONGS, (long) (256 * Math.sqrt((double) source.documents())));
+        return (int) Math.max(MIN_SORT_LONGS, Math.min(share, wanted));
+    }
+
+    /**
+     * Runs a task. An interrupt of the thread ends it at its next read or write.
+     *
+     * @param attempt a name that no other attempt at the task has
+     * @param memoryLongs held in memory at a time, and once more while sorting
+     */
+    public void run(SearchTask task, String attempt, int memoryLongs) throws IOException {
+        folder.attempt(task, attempt, aside -> new SearchAttempt(this, task, aside, memoryLongs).run());
+    }
+
+    /** Opens the result, once all stages are complete. It does not need the signature files. */
+    public Duplicates result() throws IOException {
+        return resultBefore(source.deduplicators().size());
+    }
+
+    Duplicates resultBefore(int deduplicator) throws IOException {
+        return new Duplicates(
+                IntStream.range(0, deduplicator)
+                        .mapToObj(earlier -> results(earlier, Step.MARK).get(0))
+                        .toList(),
+                source);
+    }
+
+    /** The folders of a stage's tasks. */
+    List<Path> results(int deduplicator, Step step) {
+        return stage(deduplicator, step).tasks().stream().map(folder::result).toList();
     }
 }

@@ -2,6 +2,7 @@ package org.steelworks.data.clean.duplicates;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.data.clean.Likeness;
 
 /**
@@ -15,6 +16,14 @@ final class HashBlocks {
         List<Long> masks = new ArrayList<>();
         choose(near, 0, near.blocks() - near.distance(), 0, masks);
         return masks;
+    }
+
+    /** The blocks that a mask skips before its last block. Hashes that also agree in one of them meet under an earlier mask. */
+    static long[] skipped(Likeness.Near near, long mask) {
+        return IntStream.range(0, near.blocks())
+                .mapToLong(block -> bits(block, near.blocks()))
+                .filter(bits -> (bits & mask) == 0 && Long.compareUnsigned(bits, mask) < 0)
+                .toArray();
     }
 
     private static void choose(Likeness.Near near, int block, int missing, long mask, List<Long> masks) {

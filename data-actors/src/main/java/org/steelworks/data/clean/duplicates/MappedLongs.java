@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.LongBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -18,29 +17,32 @@ final class MappedLongs implements Closeable {
     private static final int FILL_BYTES = 1 << 20;
 
     private final MappedByteBuffer[] segments;
-    private final LongBuffer[] views;
-    private final long size;
 
-    /** @param file is overwritten, and goes with {@link #close} or when its folder is removed */
+    /** Creates the file. */
     MappedLongs(Path file, long size) throws IOException {
-        this.size = size;
-        segments = new MappedByteBuffer[(int) ((size + SEGMENT - 1) >> SEGMENT_BITS)];
-        views = new LongBuffer[segments.length];
         try (FileChannel channel = FileChannel.open(
-                file,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.READ,
-                StandardOpenOption.WRITE)) {
+                file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             fill(channel, size * Long.BYTES);
-            for (int i = 0; i < segments.length; i++) {
-                long first = (long) i << SEGMENT_BITS;
-                long longs = Math.min(SEGMENT, size - first);
-                segments[i] = channel.map(FileChannel.MapMode.READ_WRITE, first * Long.BYTES, longs * Long.BYTES);
-                segments[i].order(ByteOrder.nativeOrder());
-                views[i] = segments[i].asLongBuffer();
-            }
+            segments = map(channel, FileChannel.MapMode.READ_WRITE);
         }
+    }
+
+    /** Opens an existing file for reading. */
+    MappedLongs(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            segments = map(channel, FileChannel.MapMode.READ_ONLY);
+        }
+    }
+
+    private static MappedByteBuffer[] map(FileChannel channel, FileChannel.MapMode mode) throws IOException {
+        long size = channel.size() / Long.BYTES;
+        MappedByteBuffer[] segments = new MappedByteBuffer[(int) ((size + SEGMENT - 1) >> SEGMENT_BITS)];
+        for (int i = 0; i < segments.length; i++) {
+            long first = (long) i << SEGMENT_BITS;
+            segments[i] = channel.map(mode, first * Long.BYTES, Math.min(SEGMENT, size - first) * Long.BYTES);
+            segments[i].order(ByteOrder.LITTLE_ENDIAN);
+        }
+        return segments;
     }
 
     /** A hole would be filled while mapped, and a full disk then ends the process instead of the write. */
@@ -52,10 +54,6 @@ final class MappedLongs implements Closeable {
         }
     }
 
-    long size() {
-        return size;
-    }
-
     long get(long index) {
         return segments[(int) (index >> SEGMENT_BITS)].getLong((int) (index & SEGMENT - 1) * Long.BYTES);
     }
@@ -64,23 +62,9 @@ final class MappedLongs implements Closeable {
         segments[(int) (index >> SEGMENT_BITS)].putLong((int) (index & SEGMENT - 1) * Long.BYTES, value);
     }
 
-    /** Copies {@code count} longs to the start of an array. */
-    void get(long index, long[] into, int count) {
-        for (int done = 0; done < count; ) {
-            int at = (int) ((index + done) & (SEGMENT - 1));
-            int part = (int) Math.min(count - done, SEGMENT - at);
-            views[(int) ((index + done) >> SEGMENT_BITS)].get(at, into, done, part);
-            done += part;
-        }
-    }
-
-    /** Copies {@code count} longs from the start of an array. */
-    void put(long index, long[] from, int count) {
-        for (int done = 0; done < count; ) {
-            int at = (int) ((index + done) & (SEGMENT - 1));
-            int part = (int) Math.min(count - done, SEGMENT - at);
-            views[(int) ((index + done) >> SEGMENT_BITS)].put(at, from, done, part);
-            done += part;
+    void force() {
+        for (MappedByteBuffer segment : segments) {
+            segment.force();
         }
     }
 

@@ -1,39 +1,66 @@
 package org.steelworks.data.clean.duplicates;
 
+import java.io.IOException;
 import java.util.Arrays;
+import org.steelworks.data.clean.Likeness;
 
-/** Hashes that agree in some bits: each new one is compared with all before it. Not thread-safe. */
+/**
+ * Hashes that agree in the bits of a mask: each new one is compared with all before it. A near pair is written only under its first
+ * mask, and only if the pairs written so far do not connect it. Not thread-safe.
+ */
 final class NearGroup {
     private final int distance;
-    private final MappedLongs hashes;
-    private final Clusters clusters;
-    private long[] members = new long[64];
-    private long[] values = new long[64];
+    private final long[] skipped;
+    private final LongWriter pairs;
+    private long[] documents = new long[64];
+    private long[] hashes = new long[64];
+    private int[] parents = new int[64];
     private int size;
 
-    NearGroup(int distance, MappedLongs hashes, Clusters clusters) {
-        this.distance = distance;
-        this.hashes = hashes;
-        this.clusters = clusters;
+    NearGroup(Likeness.Near near, long mask, LongWriter pairs) {
+        this.distance = near.distance();
+        this.skipped = HashBlocks.skipped(near, mask);
+        this.pairs = pairs;
     }
 
     void clear() {
         size = 0;
     }
 
-    void add(long member) {
-        long value = hashes.get(member);
+    void add(long hash, long document) throws IOException {
+        if (size == hashes.length) {
+            documents = Arrays.copyOf(documents, 2 * size);
+            hashes = Arrays.copyOf(hashes, 2 * size);
+            parents = Arrays.copyOf(parents, 2 * size);
+        }
+        documents[size] = document;
+        hashes[size] = hash;
+        parents[size] = size;
         for (int i = 0; i < size; i++) {
-            if (Long.bitCount(values[i] ^ value) <= distance) {
-                clusters.join(members[i], member);
+            long difference = hashes[i] ^ hash;
+            if (Long.bitCount(difference) <= distance && isFirstMask(difference) && root(i) != size) {
+                parents[root(i)] = size;
+                Buckets.writePair(pairs, documents[i], document);
             }
         }
-        if (size == members.length) {
-            members = Arrays.copyOf(members, 2 * size);
-            values = Arrays.copyOf(values, 2 * size);
-        }
-        members[size] = member;
-        values[size] = value;
         size++;
+    }
+
+    private boolean isFirstMask(long difference) {
+        for (long block : skipped) {
+            if ((difference & block) == 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private int root(int member) {
+        int at = member;
+        while (parents[at] != at) {
+            parents[at] = parents[parents[at]];
+            at = parents[at];
+        }
+        return at;
     }
 }

@@ -1,10 +1,6 @@
 package org.steelworks.data.clean.duplicates;
 
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.Closeable;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,20 +12,26 @@ import java.util.PriorityQueue;
 
 /**
  * Sorts records of a few longs in bounded memory: full memories are sorted and written as runs, which are merged. Longs
- * compare as unsigned numbers, the first counts most. Not thread-safe.
+ * compare as unsigned numbers, the first counts most. All runs share one file. Not thread-safe.
  */
 final class RecordSorter implements Closeable {
-    private static final int RUN_BUFFER_BYTES = 1 << 16;
+    private static final int MIN_BUFFER_LONGS = 64;
+    private static final int MAX_BUFFER_LONGS = 1 << 16;
     private static final int FIRST_RECORDS = 1024;
     /** The places of 2,048 digits fit the first cache. */
     private static final int DIGIT_BITS = 11;
 
     private final Path folder;
     private final int longs;
+    private final int keyLongs;
     private final int capacity;
     private long[] memory;
-    private final List<Spilled> runs = new ArrayList<>();
-    private final List<Run> open = new ArrayList<>();
+    private Path file;
+    private LongWriter writer;
+    private LongFile reader;
+    /** The runs in the file. Each has {@link #capacity} longs. */
+    private int runs;
+
     private int used;
     /** Whether the last longs in memory are in order, as numbers of documents are that come one after the other. */
     private boolean lastRises = true;
@@ -40,14 +42,17 @@ final class RecordSorter implements Closeable {
      * @param memoryLongs held in memory, and once more while sorting
      */
     RecordSorter(Path folder, int longs, int memoryLongs) {
+        this(folder, longs, longs, memoryLongs);
+    }
+
+    /** Sorts by the first {@code keyLongs} of each record only. Records with equal keys come in any order. */
+    RecordSorter(Path folder, int longs, int keyLongs, int memoryLongs) {
+        this.keyLongs = keyLongs;
         this.folder = folder;
         this.longs = longs;
         capacity = Math.max(1, memoryLongs / longs) * longs;
         memory = new long[Math.min(capacity, FIRST_RECORDS * longs)];
     }
-
-    /** A sorted memory on disk. */
-    private record Spilled(Path file, long records) {}
 
     /** Records in their order. */
     interface Sorted {
@@ -68,9 +73,15 @@ final class RecordSorter implements Closeable {
 
     /** All records; nothing can be added after. */
     Sorted sorted() throws IOException {
-        open.add(new MemoryRun());
-        for (Spilled run : runs) {
-            open.add(new FileRun(run));
+        List<Run> open = new ArrayList<>(List.of(new MemoryRun()));
+        memory = null;
+        if (runs > 0) {
+            writer.close();
+            reader = new LongFile(file);
+            int bufferLongs = Math.max(MIN_BUFFER_LONGS, Math.min(MAX_BUFFER_LONGS, capacity / runs));
+            for (long run = 0; run < runs; run++) {
+                open.add(new FileRun(reader.range(run * capacity, capacity, bufferLongs)));
+            }
         }
         PriorityQueue<Run> queue = new PriorityQueue<>(Comparator.comparing(r -> r.head, this::compare));
         for (Run run : open) {
@@ -96,15 +107,12 @@ final class RecordSorter implements Closeable {
     }
 
     private void spill() throws IOException {
-        Path file = Files.createTempFile(folder, "run-", ".sorted");
-        runs.add(new Spilled(file, used / longs));
-        long[] sorted = sortedMemory();
-        try (DataOutputStream out =
-                new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file), RUN_BUFFER_BYTES))) {
-            for (int i = 0; i < used; i++) {
-                out.writeLong(sorted[i]);
-            }
+        if (file == null) {
+            file = Files.createTempFile(folder, "runs-", ".sorted");
+            writer = new LongWriter(file);
         }
+        writer.write(sortedMemory(), used);
+        runs++;
         used = 0;
         lastRises = true;
     }
@@ -117,7 +125,7 @@ final class RecordSorter implements Closeable {
         long[] from = memory;
         long[] to = new long[used];
         int[] places = new int[1 << DIGIT_BITS];
-        for (int at = longs - 1; at >= 0; at--) {
+        for (int at = keyLongs - 1; at >= 0; at--) {
             long left = at == longs - 1 && lastRises ? 0 : differing(from, at);
             while (left != 0) {
                 int shift = Long.numberOfTrailingZeros(left);
@@ -167,12 +175,8 @@ final class RecordSorter implements Closeable {
     }
 
     private int compare(long[] a, long[] b) {
-        return compare(a, 0, b, 0);
-    }
-
-    private int compare(long[] a, int aAt, long[] b, int bAt) {
-        for (int i = 0; i < longs; i++) {
-            int order = Long.compareUnsigned(a[aAt + i], b[bAt + i]);
+        for (int i = 0; i < keyLongs; i++) {
+            int order = Long.compareUnsigned(a[i], b[i]);
             if (order != 0) {
                 return order;
             }
@@ -182,16 +186,19 @@ final class RecordSorter implements Closeable {
 
     @Override
     public void close() throws IOException {
-        for (Run run : open) {
-            run.close();
+        if (writer != null) {
+            writer.close();
         }
-        for (Spilled run : runs) {
-            Files.deleteIfExists(run.file());
+        if (reader != null) {
+            reader.close();
+        }
+        if (file != null) {
+            Files.deleteIfExists(file);
         }
     }
 
     /** A sorted sequence with its first record at hand. */
-    private abstract class Run implements Closeable {
+    private abstract class Run {
         final long[] head = new long[longs];
         private long remaining;
 
@@ -209,29 +216,21 @@ final class RecordSorter implements Closeable {
         }
 
         abstract void read() throws IOException;
-
-        @Override
-        public void close() throws IOException {}
     }
 
     private final class FileRun extends Run {
-        private final DataInputStream in;
+        private final LongFile.Cursor in;
 
-        FileRun(Spilled spilled) throws IOException {
-            super(spilled.records());
-            in = new DataInputStream(new BufferedInputStream(Files.newInputStream(spilled.file()), RUN_BUFFER_BYTES));
+        FileRun(LongFile.Cursor in) {
+            super(capacity / longs);
+            this.in = in;
         }
 
         @Override
         void read() throws IOException {
             for (int i = 0; i < longs; i++) {
-                head[i] = in.readLong();
+                head[i] = in.next();
             }
-        }
-
-        @Override
-        public void close() throws IOException {
-            in.close();
         }
     }
 

@@ -37,6 +37,8 @@ public final class Signatures {
         private final long[][] signatures;
         private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER_BYTES);
         private final long[] buffer = new long[BUFFER_BYTES / Long.BYTES];
+        private final long[] starts;
+        private long consumed;
         private int position;
         private int limit;
 
@@ -45,6 +47,7 @@ public final class Signatures {
             this.file = file;
             this.deduplicators = deduplicators;
             signatures = new long[deduplicators.size()][0];
+            starts = new long[deduplicators.size()];
             channel = FileChannel.open(file);
         }
 
@@ -67,8 +70,11 @@ public final class Signatures {
         public long nextIndex() throws IOException {
             long index = peek();
             position++;
+            consumed++;
             for (int i = 0; i < signatures.length; i++) {
                 int longs = deduplicators.get(i).signatureLongs(peek());
+                starts[i] = consumed;
+                consumed += longs;
                 if (longs > signatures[i].length) {
                     signatures[i] = new long[longs];
                 }
@@ -93,6 +99,11 @@ public final class Signatures {
         /** An array that starts with one signature of the document read last. */
         long[] signature(int deduplicator) {
             return signatures[deduplicator];
+        }
+
+        /** The position of that signature in the file, in longs. */
+        long start(int deduplicator) {
+            return starts[deduplicator];
         }
 
         @Override

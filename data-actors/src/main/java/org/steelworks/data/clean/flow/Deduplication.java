@@ -2,14 +2,12 @@ package org.steelworks.data.clean.flow;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.duplicates.DuplicateSearch;
 import org.steelworks.data.clean.duplicates.Duplicates;
@@ -19,10 +17,7 @@ import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitTally;
 
-/**
- * Which kept documents of the units are duplicates. Input sets with the same deduplicators are compared with each other,
- * in the order of the plan. Files lie in a folder beside the units' until closed. After the search it only answers, on any thread.
- */
+/** The result of the duplicate search by unit. Any thread may ask until it is closed. */
 final class Deduplication implements Closeable {
     private final PreparePlan plan;
     private final UnitFolder folder;
@@ -44,89 +39,35 @@ final class Deduplication implements Closeable {
         }
     }
 
-    /** Units that are compared with each other. */
-    private static final class Group {
-        private final List<Deduplicator> deduplicators;
-        private final List<Unit> units = new ArrayList<>();
-        /** Numbers of the input sets, rising. */
-        private final List<Integer> sets = new ArrayList<>();
-        /** Units by that number; of those with the same one the last, as the others have no document. */
-        private final TreeMap<Long, Unit> byFirstDocument = new TreeMap<>();
+    private record Group(SearchGroup units, List<Deduplicator> deduplicators, Duplicates found) {}
 
-        private Duplicates found;
-
-        Group(List<Deduplicator> deduplicators) {
-            this.deduplicators = deduplicators;
-        }
-
-        /** Whether both are parts of a text that is one document. */
-        boolean ofOneFile(long document, long other) {
-            Unit unit = place(document).unit();
-            return unit.file().container().isOneDocument()
-                    && unit.equals(place(other).unit());
-        }
-
-        Place place(long document) {
-            Map.Entry<Long, Unit> unit = byFirstDocument.floorEntry(document);
-            return new Place(unit.getValue(), document - unit.getKey());
-        }
-    }
-
-    private Deduplication(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies) {
+    /** Opens the result of a search that is complete. */
+    Deduplication(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies) throws IOException {
         this.plan = plan;
         this.folder = folder;
         this.tallies = tallies;
-        for (Unit unit : plan.units()) {
-            List<Deduplicator> deduplicators = plan.set(unit).recipe().deduplicators();
-            if (!deduplicators.isEmpty()) {
-                groups.computeIfAbsent(deduplicators, Group::new).units.add(unit);
-            }
-        }
-    }
-
-    /** Searches; done again from the units' files after a kill. */
-    static Deduplication of(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies) throws IOException {
-        Deduplication deduplication = new Deduplication(plan, folder, tallies);
         try {
-            int number = 0;
-            for (Group group : deduplication.groups.values()) {
-                deduplication.search(group, "duplicates-" + number++);
+            for (SearchGroup units : SearchGroup.of(plan, tallies)) {
+                DuplicateSearch search = units.search(folder);
+                Group group = new Group(units, search.source().deduplicators(), search.result());
+                groups.put(group.deduplicators, group);
+                for (SearchGroup.Member member : units.members()) {
+                    compared.put(
+                            member.unit(),
+                            new Compared(
+                                    group,
+                                    member.end() - tallies.get(member.unit()).kept()));
+                }
             }
-            return deduplication;
-        } catch (IOException | RuntimeException e) {
-            deduplication.close();
+        } catch (IOException e) {
+            close();
             throw e;
         }
     }
 
-    private void search(Group group, String name) throws IOException {
-        Path own = folder.folder().resolve(name);
-        new UnitFolder(own).remove();
-        Files.createDirectories(own);
-        List<Path> files = new ArrayList<>();
-        List<Long> setEnds = new ArrayList<>();
-        long documents = 0;
-        for (Unit unit : group.units) {
-            files.add(signatureFile(unit));
-            compared.put(unit.number(), new Compared(group, documents));
-            group.byFirstDocument.put(documents, unit);
-            documents += tallies.get(unit.number()).kept();
-            if (group.sets.isEmpty()
-                    || group.sets.get(group.sets.size() - 1) != unit.file().set()) {
-                group.sets.add(unit.file().set());
-                setEnds.add(documents);
-            }
-            setEnds.set(setEnds.size() - 1, documents);
-        }
-        long[] ends = setEnds.stream().mapToLong(Long::longValue).toArray();
-        group.found = DuplicateSearch.run(
-                files,
-                ends,
-                group.deduplicators,
-                own,
-                DuplicateSearch.MEMORY_LONGS,
-                plan.spec().parallelism(),
-                group::ofOneFile);
+    private Place place(Group group, long document) {
+        int unit = group.units.member(document).unit();
+        return new Place(plan.units().get(unit), document - compared.get(unit).firstDocument);
     }
 
     private Path signatureFile(Unit unit) {
@@ -143,14 +84,11 @@ final class Deduplication implements Closeable {
         List<Deduplicator> deduplicators = plan.spec().sets().get(set).recipe().deduplicators();
         Group group = groups.get(deduplicators);
         List<List<Pair>> pairs = new ArrayList<>();
-        int part = group == null ? -1 : group.sets.indexOf(set);
         for (int i = 1; i <= deduplicators.size(); i++) {
             List<Pair> dropped = new ArrayList<>();
-            if (part >= 0) {
-                group.found
-                        .pairs(i, part)
-                        .forEach((document, kept) -> dropped.add(new Pair(group.place(document), group.place(kept))));
-            }
+            group.found
+                    .pairs(i, set)
+                    .forEach((document, kept) -> dropped.add(new Pair(place(group, document), place(group, kept))));
             pairs.add(dropped);
         }
         return pairs;
@@ -202,10 +140,6 @@ final class Deduplication implements Closeable {
 
     @Override
     public void close() {
-        for (Group group : groups.values()) {
-            if (group.found != null) {
-                group.found.close();
-            }
-        }
+        groups.values().forEach(group -> group.found.close());
     }
 }

@@ -4,6 +4,9 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -38,6 +41,11 @@ final class DigestedOutput extends FilterOutputStream {
 
     DigestedOutput(OutputStream out) {
         super(out);
+    }
+
+    /** Digests what the file already contains. Call it before the first write. */
+    void resumeAfter(Path file) throws IOException {
+        Files.copy(file, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
     }
 
     @Override

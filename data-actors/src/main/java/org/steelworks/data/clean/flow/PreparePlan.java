@@ -26,9 +26,15 @@ import org.steelworks.text.encoding.Encoding;
  *
  * @param digest of all that decides on the output and on the cuts: units done under another digest are not reused
  * @param earlierDigests the same plan under the rules of earlier releases, whose finished results stay valid
+ * @param peakBytes an estimate of the disk space that the job needs
  */
 public record PreparePlan(
-        PrepareSpec spec, List<Unit> units, String digest, List<String> earlierDigests, List<String> notes) {
+        PrepareSpec spec,
+        List<Unit> units,
+        String digest,
+        List<String> earlierDigests,
+        List<String> notes,
+        long peakBytes) {
     /** The version of the reading and cleaning rules. Raised when the same inputs and recipes would give other output. */
     public static final int OUTPUT_VERSION = 3;
 
@@ -51,7 +57,13 @@ public record PreparePlan(
         List<String> earlier = IntStream.range(FIRST_RELEASED_VERSION, OUTPUT_VERSION)
                 .mapToObj(version -> digest(version, spec, scan.files()))
                 .toList();
-        return new PreparePlan(spec, units, digest(OUTPUT_VERSION, spec, scan.files()), earlier, scan.notes());
+        return new PreparePlan(
+                spec,
+                units,
+                digest(OUTPUT_VERSION, spec, scan.files()),
+                earlier,
+                scan.notes(),
+                SizeWarnings.peakBytes(spec, units));
     }
 
     /** The same plan with these operators in every set. Names, digests and model files stay. */
@@ -75,11 +87,11 @@ public record PreparePlan(
                 spec.parallelism(),
                 spec.unitBytes(),
                 spec.longestLine());
-        return new PreparePlan(changed, units, digest, earlierDigests, notes);
+        return new PreparePlan(changed, units, digest, earlierDigests, notes, peakBytes);
     }
 
     public PreparePlan withUnits(List<Unit> others) {
-        return new PreparePlan(spec, others, digest, earlierDigests, notes);
+        return new PreparePlan(spec, others, digest, earlierDigests, notes, peakBytes);
     }
 
     /** Reads the tallies of all units, which must be done. */

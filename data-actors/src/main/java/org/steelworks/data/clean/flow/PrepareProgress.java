@@ -11,6 +11,7 @@ import org.steelworks.core.reason.Reason;
  * @param kept so far in finished units
  * @param nodes where units are in work
  * @param heldUp why no unit is in work although some wait, a sentence; empty where that is not so
+ * @param finishing how far the duplicate search or the publication is; empty before them
  */
 public record PrepareProgress(
         int unitsDone,
@@ -20,4 +21,5 @@ public record PrepareProgress(
         long documents,
         long kept,
         int nodes,
-        Reason heldUp) {}
+        Reason heldUp,
+        Reason finishing) {}

@@ -11,10 +11,10 @@ public interface ProgressListener {
 
     void progress(PrepareProgress progress);
 
-    /** Says before any progress what became of earlier work in the output folder, unless it is simply resumed. */
+    /** Comes before any progress: a warning about the size of the job, or what became of earlier work that is not resumed. */
     default void notice(Reason reason) {}
 
-    /** A listener for a console, which prints what became of earlier work. */
+    /** A listener for a console, which prints the notices. */
     static ProgressListener of(Consumer<String> print, ProgressListener progress) {
         return new ProgressListener() {
             @Override

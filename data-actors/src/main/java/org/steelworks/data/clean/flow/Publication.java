@@ -2,13 +2,17 @@ package org.steelworks.data.clean.flow;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.steelworks.data.clean.ModelFile;
 import org.steelworks.data.clean.evidence.Evidence;
 import org.steelworks.data.read.unit.Unit;
@@ -17,80 +21,131 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * The last step of a cleaning: finds duplicates over all units, has the result's files written, and publishes them with the
- * report last.
+ * The last step of a cleaning, after the duplicate search. It first writes everything that needs the signatures, so that they can
+ * be deleted before the documents are copied. The report is published last.
  */
 public final class Publication {
+    /** How many input sets are written at a time, at most. */
+    static final int MAX_WRITERS = 8;
+
     private final PreparePlan plan;
     private final UnitFolder folder;
     private final UnitStore store;
+    private final ResultFiles files;
+    private int unitsWritten;
     private final Map<Integer, UnitTally> tallies;
 
-    /** What {@code report.html} and {@code report.json} say of the input sets. */
-    private record Page(
+    /** All of the result but its documents. */
+    private record Summary(
             List<PrepareReport.SetReport> reports,
             UnitTally total,
             List<PrepareReport.Cause> quarantine,
             List<Evidence> evidence,
-            String html) {}
+            List<PrepareReport.Output> files) {}
 
     public Publication(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
         this.plan = plan;
         this.folder = folder;
         this.store = store;
+        this.files = new ResultFiles(folder, store);
         this.tallies = plan.tallies(folder);
     }
 
     /**
-     * Publishes. Killed at any moment it can be done again; until the report is there the result is not complete.
+     * Publishes. Killed at any moment it can be resumed; until the report is there the result is not complete.
      *
+     * @param progress receives the number of units that are written, one call at a time
      * @throws PrepareFailure when no record of the inputs was a document, or a model file is another than when the cleaning
      *     began
      */
-    public PrepareReport publish() throws IOException {
+    public PrepareReport publish(int threads, IntConsumer progress) throws IOException {
         refuseEmpty(total(tallies));
         refuseOtherModels();
-        try (Beside<List<Evidence>> evidence =
-                        Beside.start("prepare-evidence", () -> SetEvidence.ofSets(plan, folder, tallies));
-                Deduplication duplicates = Deduplication.of(plan, folder, tallies);
-                Beside<Page> page = Beside.start("prepare-report", () -> page(evidence, duplicates))) {
-            return publish(duplicates, page);
+        PrepareReport report;
+        try (Deduplication duplicates = new Deduplication(plan, folder, tallies)) {
+            UnitLines lines = new UnitLines(plan, folder, tallies, duplicates);
+            Summary summary = storedSummary(duplicates, lines);
+            for (Unit unit : plan.units()) {
+                for (UnitFolder.Part part : EnumSet.complementOf(EnumSet.of(UnitFolder.Part.DOCUMENTS))) {
+                    Files.deleteIfExists(folder.part(unit.number(), part));
+                }
+            }
+            report = wholeReport(summary, writeDocuments(lines, threads, progress));
         }
-    }
-
-    private PrepareReport publish(Deduplication duplicates, Beside<Page> beside) throws IOException {
-        ResultFiles files = new ResultFiles(folder.folder(), store);
-        UnitLines lines = new UnitLines(plan, folder, tallies, duplicates);
-        writeLines(files, lines);
-        Page page = beside.get();
-        long keptBytes = files.outputs().subList(0, page.reports.size()).stream()
-                        .mapToLong(PrepareReport.Output::bytes)
-                        .sum()
-                - page.total.kept() * DocumentText.FRAME_BYTES;
-        DroppedText text = DroppedText.of(keptBytes, page.reports, page.evidence, lines.duplicateBytes());
-        byte[] html = page.html.getBytes(StandardCharsets.UTF_8);
-        files.write("report.html", out -> out.write(html));
-        Path out = plan.spec().out();
-        ReportFile.retract(out, files.outputs());
-        files.publish(out);
-        PrepareReport report = new PrepareReport(
-                plan.digest(), page.reports, page.total, files.outputs(), plan.notes(), page.quarantine, text);
+        ReportFile.retract(plan.spec().out(), report.outputs());
+        files.publish(report.outputs(), plan.spec().out());
         ReportFile.write(plan.spec(), report, store);
         return report;
     }
 
-    private void writeLines(ResultFiles files, UnitLines lines) throws IOException {
-        for (int i = 0; i < plan.spec().sets().size(); i++) {
-            int set = i;
-            files.write(plan.spec().sets().get(set).name() + ".jsonl", out -> lines.documents(set, out));
+    private List<DocumentFile.Position> writeDocuments(UnitLines lines, int threads, IntConsumer progress)
+            throws IOException {
+        DocumentFile.Position[] written =
+                new DocumentFile.Position[plan.spec().sets().size()];
+        AtomicInteger next = new AtomicInteger();
+        Beside.Work<Void> writer = () -> {
+            try {
+                for (int set = next.getAndIncrement(); set < written.length; set = next.getAndIncrement()) {
+                    written[set] =
+                            new DocumentFile(plan, set, folder, store).write(lines, units -> count(units, progress));
+                }
+                return null;
+            } finally {
+                // after a failure, the other writers start no further set
+                next.set(written.length);
+            }
+        };
+        List<Beside<Void>> writers = Stream.generate(() -> Beside.start("prepare-write", writer))
+                .limit(Math.min(MAX_WRITERS, Math.min(threads, written.length)))
+                .toList();
+        writers.forEach(Beside::close);
+        for (Beside<Void> ended : writers) {
+            ended.get();
         }
-        files.write("quarantine.jsonl", lines::quarantine);
-        if (plan.spec().trace()) {
-            files.write("trace.jsonl", lines::traces);
+        return List.of(written);
+    }
+
+    private synchronized void count(int units, IntConsumer progress) {
+        unitsWritten += units;
+        progress.accept(unitsWritten);
+    }
+
+    private PrepareReport wholeReport(Summary summary, List<DocumentFile.Position> documents) {
+        List<PrepareReport.Output> outputs = new ArrayList<>();
+        Map<String, Long> duplicateBytes = new HashMap<>();
+        long keptBytes = -summary.total.kept() * DocumentText.FRAME_BYTES;
+        for (DocumentFile.Position file : documents) {
+            outputs.add(file.output());
+            keptBytes += file.bytes();
+            file.duplicateBytes().forEach((name, bytes) -> duplicateBytes.merge(name, bytes, Long::sum));
+        }
+        outputs.addAll(summary.files);
+        DroppedText text = DroppedText.of(keptBytes, summary.reports, summary.evidence, duplicateBytes);
+        return new PrepareReport(
+                plan.digest(), summary.reports, summary.total, outputs, plan.notes(), summary.quarantine, text);
+    }
+
+    private Summary storedSummary(Deduplication duplicates, UnitLines lines) throws IOException {
+        StateFile<Summary> file = new StateFile<>(folder, "summary.json", Summary.class);
+        Optional<Summary> stored = file.read();
+        if (stored.isPresent()) {
+            return stored.get();
+        }
+        try (Beside<List<Evidence>> evidence =
+                Beside.start("prepare-evidence", () -> SetEvidence.ofSets(plan, folder, tallies))) {
+            Summary summary = summarize(evidence, duplicates, lines);
+            file.write(summary, store);
+            return summary;
         }
     }
 
-    private Page page(Beside<List<Evidence>> evidence, Deduplication duplicates) throws IOException {
+    private Summary summarize(Beside<List<Evidence>> evidence, Deduplication duplicates, UnitLines lines)
+            throws IOException {
+        List<PrepareReport.Output> outputs = new ArrayList<>();
+        outputs.add(files.write("quarantine.jsonl", lines::quarantine));
+        if (plan.spec().trace()) {
+            outputs.add(files.write("trace.jsonl", lines::traces));
+        }
         Map<Integer, UnitTally> told = new HashMap<>();
         plan.units().forEach(unit -> told.put(unit.number(), duplicates.tally(unit)));
         SetEvidence shown = new SetEvidence(plan, folder, tallies, duplicates);
@@ -104,12 +159,9 @@ public final class Publication {
         }
         UnitTally total = total(told);
         List<PrepareReport.Cause> quarantine = QuarantineCauses.of(plan, folder);
-        return new Page(
-                reports,
-                total,
-                quarantine,
-                evidence.get(),
-                ReportPage.of(parts, new ReportPage.Whole(total, quarantine, plan.notes())));
+        String html = ReportPage.of(parts, new ReportPage.Whole(total, quarantine, plan.notes()));
+        outputs.add(files.write("report.html", out -> out.write(html.getBytes(StandardCharsets.UTF_8))));
+        return new Summary(reports, total, quarantine, evidence.get(), outputs);
     }
 
     private PrepareReport.SetReport report(int set, Map<Integer, UnitTally> told, SetEvidence evidence)

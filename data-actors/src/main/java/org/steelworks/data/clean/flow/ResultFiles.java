@@ -4,51 +4,43 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 
-/** The files of a result: written aside one by one, then given their names one after the other. Not thread-safe. */
-final class ResultFiles {
-    private final Path folder;
-    private final UnitStore store;
-    private final List<Ready> ready = new ArrayList<>();
-
-    /** A file that is complete and waits for its name. */
-    private record Ready(Path aside, String name, long bytes, DigestedOutput digested) {}
-
+/** The files of a result. They are written in the units' folder, and moved to the output folder when all are complete. */
+record ResultFiles(UnitFolder folder, UnitStore store) {
     /** What is in a file. */
     interface Content {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /** @param folder where files lie until they have their names */
-    ResultFiles(Path folder, UnitStore store) {
-        this.folder = folder;
-        this.store = store;
+    /** Where the file of that name is until it is published. */
+    Path aside(String name) {
+        return folder.folder().resolve(name + ".whole");
     }
 
-    /** @param name that the file will have */
-    void write(String name, Content content) throws IOException {
-        Path aside = folder.resolve(name + ".whole");
-        DigestedOutput out = new DigestedOutput(store.create(aside));
+    /** The file is durable when this returns. */
+    PrepareReport.Output write(String name, Content content) throws IOException {
+        Path partial = folder.folder().resolve(name + ".aside");
+        DigestedOutput out = new DigestedOutput(store.create(partial));
         try (out) {
             content.writeTo(out);
         }
-        ready.add(new Ready(aside, name, Files.size(aside), out));
+        store.publish(partial, aside(name));
+        return new PrepareReport.Output(name, Files.size(aside(name)), out.digest());
     }
 
-    /** Those written, in order. */
-    List<PrepareReport.Output> outputs() {
-        return ready.stream()
-                .map(file -> new PrepareReport.Output(file.name, file.bytes, file.digested.digest()))
-                .toList();
-    }
-
-    /** Gives all files their names in {@code out}. */
-    void publish(Path out) throws IOException {
-        for (Ready file : ready) {
-            store.publish(file.aside, out.resolve(file.name));
+    /** Moves the files to {@code out}. An interrupted run may have moved some already. */
+    void publish(List<PrepareReport.Output> files, Path out) throws IOException {
+        for (PrepareReport.Output file : files) {
+            Path target = out.resolve(file.file());
+            if (Files.exists(aside(file.file()))) {
+                store.publish(aside(file.file()), target);
+            }
+            if (!Files.exists(target) || Files.size(target) != file.bytes()) {
+                throw StateFile.damaged(folder, target + " was changed or removed before the job finished");
+            }
         }
     }
 }

@@ -7,7 +7,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.data.clean.duplicates.Signatures;
 import org.steelworks.data.read.unit.Quarantine;
@@ -17,7 +16,7 @@ import org.steelworks.data.read.unit.UnitTally;
 
 /**
  * Puts the lines of units together, in the order of the plan: without the documents that deduplicators drop, with numbers
- * counted in the whole file, and of the traces those that are wanted. Not thread-safe.
+ * counted in the whole file, and of the traces those that are wanted. Thread-safe.
  */
 final class UnitLines {
     private static final int COPY_BYTES = 1 << 16;
@@ -26,7 +25,6 @@ final class UnitLines {
     private final UnitFolder folder;
     private final Map<Integer, UnitTally> tallies;
     private final Deduplication duplicates;
-    private final Map<String, Long> duplicateBytes = new HashMap<>();
 
     UnitLines(PreparePlan plan, UnitFolder folder, Map<Integer, UnitTally> tallies, Deduplication duplicates) {
         this.plan = plan;
@@ -35,24 +33,17 @@ final class UnitLines {
         this.duplicates = duplicates;
     }
 
-    /** The documents of an input set. */
-    void documents(int set, OutputStream out) throws IOException {
-        for (Unit unit : plan.units(set)) {
-            if (duplicates.any(unit)) {
-                copyWithout(unit, out);
-            } else {
-                Files.copy(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS), out);
-            }
+    /** @param duplicateBytes counts the text that is left out, by the name of the deduplicator */
+    void documents(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
+        if (duplicates.any(unit)) {
+            copyWithout(unit, out, duplicateBytes);
+        } else {
+            Files.copy(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS), out);
         }
     }
 
-    /** The bytes of text that {@link #documents} has left out, by the name of the deduplicator. */
-    Map<String, Long> duplicateBytes() {
-        return duplicateBytes;
-    }
-
     /** A document is a line; those that stay and follow one another are copied at once. */
-    private void copyWithout(Unit unit, OutputStream out) throws IOException {
+    private void copyWithout(Unit unit, OutputStream out, Map<String, Long> duplicateBytes) throws IOException {
         byte[] bytes = new byte[COPY_BYTES];
         try (InputStream in = Files.newInputStream(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS))) {
             long document = 0;

@@ -95,7 +95,10 @@ public record UnitFolder(Path folder) {
 
     /** The unit's file of that part, complete when it exists. */
     public Path part(int unit, Part part) {
-        return folder.resolve("unit-%08d.%s.%s".formatted(unit, part.name().toLowerCase(Locale.ROOT), part.ending));
+        // without a Formatter, because the duplicate search asks for each signature that it reads
+        String number = Integer.toString(unit);
+        return folder.resolve("unit-" + "0".repeat(Math.max(0, 8 - number.length())) + number + "."
+                + part.name().toLowerCase(Locale.ROOT) + "." + part.ending);
     }
 
     /** The same while an attempt writes it. */

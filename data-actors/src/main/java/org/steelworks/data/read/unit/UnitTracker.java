@@ -19,13 +19,16 @@ import java.util.TreeMap;
  */
 public final class UnitTracker {
     private final String owner;
-    private final int perPlace;
     private final Deque<Integer> waiting = new ArrayDeque<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
     private final Map<String, Deal> working = new LinkedHashMap<>();
     /** Units in work at the places that may get more. */
     private final Map<String, Integer> open = new TreeMap<>();
 
+    /** Lower limits for the places that have refused more work. */
+    private final Map<String, Integer> limits = new HashMap<>();
+
+    private int perPlace;
     private int resting;
     private long attempts;
 
@@ -45,6 +48,25 @@ public final class UnitTracker {
         this.owner = owner;
         this.perPlace = perPlace;
         waiting.addAll(units);
+    }
+
+    /** Starts another round of work after {@link #isAllDone}. The places stay open, and attempts still get new names. */
+    public void next(Collection<Integer> units, int unitsPerPlace) {
+        perPlace = unitsPerPlace;
+        failures.clear();
+        limits.clear();
+        waiting.addAll(units);
+    }
+
+    /**
+     * Limits a place to the units that it has now. Each unit that it finishes raises the limit by one.
+     *
+     * @return false if it has none; it may then get one
+     */
+    public boolean full(String place) {
+        int units = inWork(place);
+        limits.put(place, Math.max(1, units));
+        return units > 0;
     }
 
     /** The place may get units from now on. */
@@ -68,7 +90,7 @@ public final class UnitTracker {
         List<Deal> deals = new ArrayList<>();
         while (!waiting.isEmpty()) {
             String place = open.entrySet().stream()
-                    .filter(entry -> entry.getValue() < perPlace)
+                    .filter(entry -> entry.getValue() < limits.getOrDefault(entry.getKey(), perPlace))
                     .min(Map.Entry.comparingByValue(Comparator.naturalOrder()))
                     .map(Map.Entry::getKey)
                     .orElse(null);
@@ -86,6 +108,7 @@ public final class UnitTracker {
 
     /** The attempt succeeded; empty where it is none of those in work. */
     public OptionalInt done(String attempt) {
+        limits.computeIfPresent(place(attempt), (place, limit) -> Math.min(perPlace, limit + 1));
         return end(attempt);
     }
 

@@ -11,12 +11,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.awaitility.Awaitility;
@@ -27,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.testkit.InterruptAfter;
+import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.clean.flow.PrepareFlow;
@@ -184,10 +188,10 @@ class DataNodesActorTest {
     }
 
     /** Does a unit as a node does that knows nothing of what happened since. */
-    private void attempt(UnitOrder order) {
+    private UnitTally attempt(UnitOrder order) {
         var cleaning = Executors.newSingleThreadExecutor();
         try {
-            new PrepareFlow(
+            return new PrepareFlow(
                             order.plan(RECIPE.read().recipe(), 1),
                             order.unitFolder(),
                             new DurableStore(),
@@ -318,7 +322,7 @@ class DataNodesActorTest {
         assertThat(refusal(host, order, "longer")).contains(input.toString(), "bytes there");
         Files.delete(input);
         assertThat(refusal(host, order, "missing")).contains(input + " is missing there");
-        UnitOrder foreign = new UnitOrder("", "nobody", order.folder(), order.rules(), order.piece());
+        UnitOrder foreign = new UnitOrder("", "nobody", order.folder(), order.rules(), order.piece(), null);
         assertThat(refusal(host, foreign, "foreign")).contains(order.folder(), "is not this job's folder on that node");
     }
 
@@ -341,7 +345,7 @@ class DataNodesActorTest {
 
         assertThat(refusal(
                         host(1),
-                        new UnitOrder("", order.owner(), order.folder(), other, order.piece()),
+                        new UnitOrder("", order.owner(), order.folder(), other, order.piece(), null),
                         "other models"))
                 .contains("model files", rules.recipe().file());
     }
@@ -349,9 +353,46 @@ class DataNodesActorTest {
     private String refusal(ActorRef<UnitHost.Command> host, UnitOrder order, String attempt) {
         TestProbe<UnitReport> asker = kit.createTestProbe(UnitReport.class);
         host.tell(new UnitHost.Do(
-                new UnitOrder(attempt, order.owner(), order.folder(), order.rules(), order.piece()), asker.getRef()));
+                new UnitOrder(attempt, order.owner(), order.folder(), order.rules(), order.piece(), null),
+                asker.getRef()));
         UnitReport.Returned returned = asker.expectMessageClass(UnitReport.Returned.class, WAIT);
         assertThat(returned.why()).isEqualTo(UnitReport.Why.UNFIT);
         return returned.reason();
+    }
+
+    @Test
+    void shouldSpreadTheSearchOverNodesAndSurviveTheLossOfOne() throws Exception {
+        Files.write(
+                temp.resolve("raw/many.jsonl"),
+                IntStream.range(0, 70_000)
+                        .mapToObj(i -> "{\"text\": \"document number " + i % 50_000 + "\"}")
+                        .toList());
+        PrepareSpec spec = spec("out").withTrace(false).withUnitBytes(400_000);
+        host(1);
+        CompletableFuture<SearchTask> lost = new CompletableFuture<>();
+        ActorRef<UnitHost.Command> dying = kit.spawn(
+                Behaviors.receive(UnitHost.Command.class)
+                        .onMessage(UnitHost.Do.class, order -> {
+                            if (order.order().search() != null) {
+                                lost.complete(order.order().search());
+                                return Behaviors.stopped();
+                            }
+                            order.replyTo()
+                                    .tell(new UnitReport.Done(order.order().attempt(), attempt(order.order())));
+                            return Behaviors.same();
+                        })
+                        .build(),
+                DispatcherSelector.blocking());
+        kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, dying));
+
+        CleaningEnd.of(PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
+
+        assertThat(lost).isCompletedWithValueMatching(task -> task.stage().size() == 5);
+        assertThat(news)
+                .anyMatch(told -> told.reason().english().contains("of the duplicate search is done elsewhere"));
+        assertThat(Files.readAllLines(temp.resolve("out/texts.jsonl")).stream()
+                        .filter(line -> line.contains("document number"))
+                        .toList())
+                .isEqualTo(Files.readAllLines(temp.resolve("raw/many.jsonl")).subList(0, 50_000));
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.data.clean.actor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Mapper;
@@ -39,6 +41,7 @@ import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.evidence.DuplicatePair;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareFailure;
+import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
@@ -48,6 +51,7 @@ import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.text.FastTextCases;
 
@@ -731,5 +735,37 @@ class PrepareRunActorTest {
         assertThatThrownBy(() -> run(spec("out", 1, 2000), meddling))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("a.jsonl has changed since cleaning began");
+    }
+
+    /** Each run gets only a few disk operations, so the job can finish only if the publication resumes. */
+    @Test
+    void shouldPublishInPartsAndDeleteWhatItNoLongerNeeds() throws Exception {
+        PrepareReport whole = run(withDuplicates("whole", 1, 1 << 20));
+        PrepareSpec spec = withDuplicates("out", 1, 12);
+        Path work = UnitFolder.of(spec.out(), PreparePlan.of(spec).digest()).folder();
+        DyingStore store = new DyingStore(Integer.MAX_VALUE);
+        ProgressListener limiting = progress -> {
+            if (progress.finishing().is(ReasonCode.PREPARE_SEARCHING)) {
+                // enough for the quarantine, the trace, the page, the summary and one part
+                store.left.set(10);
+            }
+        };
+        assertThatThrownBy(
+                        () -> CleaningEnd.of(PrepareRun.start(spec, KIT.system(), limiting, store, System::nanoTime)))
+                .hasMessageContaining("cannot be published");
+        assertThat(work.toFile().list())
+                .noneMatch(name -> name.contains("signatures"))
+                .doesNotContain("unit-00000000.documents.jsonl")
+                .contains("unit-00000030.documents.jsonl");
+
+        int failures = 0;
+        while (catchThrowable(() -> run(spec, new DyingStore(4))) != null) {
+            assertThat(++failures).isLessThan(20);
+        }
+
+        assertThat(failures).isGreaterThan(5);
+        assertThat(result("out")).isEqualTo(result("whole"));
+        assertThat(run(spec).outputs()).isEqualTo(whole.outputs());
+        assertThat(run(spec).text()).isEqualTo(whole.text());
     }
 }

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.steelworks.core.kryo.WireMessage;
+import org.steelworks.data.clean.duplicates.SearchStage;
+import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
@@ -59,6 +61,10 @@ class UnitSerializationTest {
                         Map.of("input", 8L),
                         List.of(new OperatorTally("x", 1, 2, 3, 4)))));
         messages.add(new UnitReport.Failed("a-1", "磁盘已满"));
+        UnitHost.Do unit = order(RawFormat.JSONL, Container.LINES, ReadingRules.CORRECTED);
+        SearchTask task = new SearchTask(new SearchStage(0, 1, SearchStage.Step.SORT, 17), 3);
+        messages.add(
+                new UnitHost.Do(new UnitOrder("a-2", "a", "/out", unit.order().rules(), null, task), unit.replyTo()));
         return messages;
     }
 
@@ -86,7 +92,8 @@ class UnitSerializationTest {
                                 1_700_000_000_123L,
                                 format,
                                 container,
-                                Encoding.GB18030)),
+                                Encoding.GB18030),
+                        null),
                 kit.createTestProbe(UnitReport.class).getRef());
     }
 

@@ -12,7 +12,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +24,7 @@ import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.Likeness;
 import org.steelworks.data.clean.dedup.Comparison;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
+import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 import org.steelworks.data.clean.dedup.MinHashBands;
 import org.steelworks.data.clean.dedup.MinHashDeduplicator;
 
@@ -121,7 +125,7 @@ final class DuplicateSearchTest {
 
         long[] partEnds = {0, 25, 25, 90, 120};
         try (Duplicates duplicates =
-                DuplicateSearch.run(List.of(file), partEnds, List.of(literal), folder, 40, 2, UNRELATED)) {
+                Searches.run(List.of(file), partEnds, List.of(literal), folder, 40, 2, UNRELATED)) {
             for (int part = 0; part < partEnds.length; part++) {
                 Map<Long, Long> expected = new TreeMap<>();
                 for (int i = part == 0 ? 0 : (int) partEnds[part - 1]; i < partEnds[part]; i++) {
@@ -204,7 +208,7 @@ final class DuplicateSearchTest {
             }
             Path own =
                     Files.createDirectories(folder.resolve(likeness.getClass().getSimpleName()));
-            try (Duplicates duplicates = DuplicateSearch.run(
+            try (Duplicates duplicates = Searches.run(
                     files,
                     new long[] {4},
                     List.of(new Literal(1, likeness)),
@@ -229,14 +233,12 @@ final class DuplicateSearchTest {
                 out.write(Signatures.record(0, List.of(parts)));
             }
         }
-        try (Duplicates duplicates = DuplicateSearch.run(files, new long[] {3}, both, folder, 100, 1, UNRELATED)) {
+        try (Duplicates duplicates = Searches.run(files, new long[] {3}, both, folder, 100, 1, UNRELATED)) {
             assertThat(duplicates.droppedBy(0)).isZero();
             assertThat(duplicates.droppedBy(1)).isEqualTo(1);
             assertThat(duplicates.droppedBy(2)).isZero();
-            assertThat(duplicates.count(1)).isEqualTo(1);
-            assertThat(duplicates.count(2)).isZero();
         }
-        assertThatThrownBy(() -> DuplicateSearch.run(files, new long[] {4}, both, folder, 100, 1, UNRELATED))
+        assertThatThrownBy(() -> Searches.run(files, new long[] {4}, both, folder, 100, 1, UNRELATED))
                 .isInstanceOf(EOFException.class)
                 .hasMessageContaining("4 documents were expected");
     }
@@ -264,5 +266,67 @@ final class DuplicateSearchTest {
         assertThat(kept.subList(0, 60)).containsOnly(true);
         assertThat(kept.subList(60, 80)).containsOnly(false);
         assertThat(kept.subList(80, 83)).containsExactly(true, false, true);
+    }
+
+    /** Each hash differs from the one before in four of the six blocks, so only one mask finds each link. */
+    @Test
+    void shouldJoinAChainWhoseLinksDifferentTasksFind() throws Exception {
+        Likeness.Near near = new Likeness.Near(6, 4);
+        SplittableRandom random = new SplittableRandom(1);
+        List<Long> masks = HashBlocks.masks(near);
+        List<String> texts = new ArrayList<>();
+        long hash = random.nextLong();
+        for (int i = 0; i < 5000; i++) {
+            texts.add(Long.toHexString(hash));
+            long same = masks.get(random.nextInt(masks.size()));
+            for (int block = 0; block < 6; block++) {
+                long bit = 1L << (block * 64 / 6 + random.nextInt(10));
+                hash ^= (same & bit) == 0 ? bit : 0;
+            }
+        }
+
+        assertThat(Searches.kept(texts, List.of(new Literal(1, near)), folder, 1000))
+                .startsWith(true)
+                .containsOnlyOnce(true);
+    }
+
+    @Test
+    void shouldResumeAfterEveryTaskAndKeepOnlyTheMarks() throws Exception {
+        List<Deduplicator> both = List.of(new ExactDeduplicator(false, false), new JaccardDeduplicator(0.75));
+        List<String> pages = IntStream.range(0, 10)
+                .mapToObj(page -> new SplittableRandom(page)
+                        .ints(100, 0, 9999)
+                        .mapToObj(word -> "w" + word)
+                        .collect(Collectors.joining(" ")))
+                .toList();
+        List<Path> files = List.of(
+                Searches.write(folder.resolve("a"), pages, both),
+                Searches.write(folder.resolve("empty"), List.of(), both),
+                Searches.write(folder.resolve("b"), pages, both),
+                Searches.write(
+                        folder.resolve("c"),
+                        pages.stream().map(page -> page + " end").toList(),
+                        both));
+        DuplicateSearch search = Searches.search(files, new long[] {30}, both, folder, 4, UNRELATED);
+        List<SearchTask> ran = new ArrayList<>();
+
+        for (List<SearchTask> missing = search.folder().advance(search.stages());
+                !missing.isEmpty();
+                missing = search.folder().advance(search.stages())) {
+            SearchTask task = missing.get(missing.size() - 1);
+            assertThat(ran).doesNotContain(task);
+            ran.add(task);
+            Files.createDirectory(search.folder().root().resolve(task.name() + ".killed"));
+            search.run(task, "first", 16);
+            search.run(task, "late", 64);
+        }
+
+        assertThat(ran).hasSize((4 + 1 + 1) + (4 + 4 + 1 + 4 + 1));
+        assertThat(search.folder().root().toFile().list()).containsExactlyInAnyOrder("0-0-mark-0", "0-1-mark-0");
+        try (Duplicates found = search.result()) {
+            for (int document = 0; document < 30; document++) {
+                assertThat(found.droppedBy(document)).isEqualTo(document / 10);
+            }
+        }
     }
 }

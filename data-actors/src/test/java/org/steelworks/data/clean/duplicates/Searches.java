@@ -15,34 +15,81 @@ import org.steelworks.data.clean.Deduplicator;
 final class Searches {
     private Searches() {}
 
-    /** Which texts stay, for any number of threads; their signatures lie in two files. */
+    /** Which texts stay, for any number of tasks; their signatures lie in two files. */
     static List<Boolean> kept(List<String> texts, List<Deduplicator> deduplicators, Path folder, int memoryLongs)
             throws IOException {
         List<Boolean> kept = kept(texts, deduplicators, folder, memoryLongs, 1);
-        for (int threads : new int[] {2, 7, 100}) {
-            assertThat(kept(texts, deduplicators, folder, memoryLongs, threads))
-                    .as("with %d threads", threads)
+        for (int tasks : new int[] {3, 17}) {
+            assertThat(kept(texts, deduplicators, folder, memoryLongs, tasks))
+                    .as("with %d tasks", tasks)
                     .isEqualTo(kept);
         }
         return kept;
     }
 
     private static List<Boolean> kept(
-            List<String> texts, List<Deduplicator> deduplicators, Path folder, int memoryLongs, int threads)
+            List<String> texts, List<Deduplicator> deduplicators, Path folder, int memoryLongs, int tasks)
             throws IOException {
         int half = texts.size() / 2;
         List<Path> files = List.of(
                 write(folder.resolve("a"), texts.subList(0, half), deduplicators),
                 write(folder.resolve("b"), texts.subList(half, texts.size()), deduplicators));
         long[] all = {texts.size()};
-        try (Duplicates duplicates = DuplicateSearch.run(
-                files, all, deduplicators, folder, memoryLongs, threads, DuplicateSearchTest.UNRELATED)) {
+        try (Duplicates duplicates =
+                run(files, all, deduplicators, folder, memoryLongs, tasks, DuplicateSearchTest.UNRELATED)) {
             List<Boolean> kept = new ArrayList<>();
             for (int i = 0; i < texts.size(); i++) {
                 kept.add(duplicates.droppedBy(i) == 0);
             }
             return kept;
         }
+    }
+
+    /** A search with up to so many tasks in each stage, in a new folder. The last file should hold the remaining documents. */
+    static DuplicateSearch search(
+            List<Path> files,
+            long[] partEnds,
+            List<Deduplicator> deduplicators,
+            Path folder,
+            int tasks,
+            DuplicateSearch.Related related)
+            throws IOException {
+        long[] ends = new long[files.size()];
+        long documents = 0;
+        for (int i = 0; i < ends.length - 1; i++) {
+            try (Signatures.Reader in = new Signatures.Reader(files.get(i), deduplicators)) {
+                for (; in.hasNext(); documents++) {
+                    in.nextIndex();
+                }
+            }
+            ends[i] = documents;
+        }
+        long total = partEnds[partEnds.length - 1];
+        ends[ends.length - 1] = total;
+        return new DuplicateSearch(
+                new SignatureSource(files::get, new Ranges(ends), new Ranges(partEnds), deduplicators, related),
+                new SearchFolder(Files.createTempDirectory(folder, "search")),
+                0,
+                (int) total / tasks + 1);
+    }
+
+    static Duplicates run(
+            List<Path> files,
+            long[] partEnds,
+            List<Deduplicator> deduplicators,
+            Path folder,
+            int memoryLongs,
+            int tasks,
+            DuplicateSearch.Related related)
+            throws IOException {
+        DuplicateSearch search = search(files, partEnds, deduplicators, folder, tasks, related);
+        for (SearchStage stage : search.stages()) {
+            for (SearchTask task : stage.tasks()) {
+                search.run(task, "a", memoryLongs);
+            }
+            search.folder().advance(search.stages());
+        }
+        return search.result();
     }
 
     /** A file of the texts' signatures; a text's index is its place among them. */

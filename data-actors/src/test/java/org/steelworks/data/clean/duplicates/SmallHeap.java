@@ -2,6 +2,7 @@ package org.steelworks.data.clean.duplicates;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 
@@ -12,7 +13,7 @@ final class SmallHeap {
     /** @param arguments file of signatures, documents in it, folder for temporary files */
     public static void main(String[] arguments) throws Exception {
         List<Deduplicator> exact = List.of(new ExactDeduplicator(false, false));
-        try (Duplicates duplicates = DuplicateSearch.run(
+        try (Duplicates duplicates = Searches.run(
                 List.of(Path.of(arguments[0])),
                 new long[] {Long.parseLong(arguments[1])},
                 exact,
@@ -20,7 +21,9 @@ final class SmallHeap {
                 1 << 18,
                 1,
                 (document, other) -> false)) {
-            System.out.println(duplicates.count(1));
+            System.out.println(LongStream.range(0, Long.parseLong(arguments[1]))
+                    .filter(document -> duplicates.droppedBy(document) == 1)
+                    .count());
         }
     }
 }

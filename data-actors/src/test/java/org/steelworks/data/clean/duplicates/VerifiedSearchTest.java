@@ -3,6 +3,7 @@ package org.steelworks.data.clean.duplicates;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,6 +12,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,8 +74,8 @@ final class VerifiedSearchTest {
             List<String> texts, int memoryLongs, DuplicateSearch.Related related, List<Deduplicator> deduplicators)
             throws IOException {
         Path file = Searches.write(folder.resolve("signatures"), texts, deduplicators);
-        try (Duplicates found = DuplicateSearch.run(
-                List.of(file), new long[] {texts.size()}, deduplicators, folder, memoryLongs, 1, related)) {
+        try (Duplicates found = Searches.run(
+                List.of(file), new long[] {texts.size()}, deduplicators, folder, memoryLongs, 5, related)) {
             return IntStream.range(0, texts.size())
                     .filter(i -> found.droppedBy(i) != 0)
                     .boxed()
@@ -98,7 +100,11 @@ final class VerifiedSearchTest {
         texts.addAll(copies);
         assertThat(dropped(texts, 1 << 16, JACCARD)).isEqualTo(range(30, 60));
         assertThat(dropped(texts, 64, JACCARD)).as("with sorts that spill").isEqualTo(range(30, 60));
-        assertThat(folder.toFile().list()).containsExactlyInAnyOrder("signatures", "dropped");
+        try (Stream<Path> left = Files.walk(folder)) {
+            assertThat(left.filter(Files::isRegularFile)
+                            .map(file -> file.getFileName().toString()))
+                    .containsOnly("signatures", "dropped", "pairs");
+        }
     }
 
     @Test

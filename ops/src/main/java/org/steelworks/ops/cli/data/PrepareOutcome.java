@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import org.steelworks.data.clean.flow.DropCounts;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.NothingKept;
+import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.ProgressListener;
@@ -46,12 +47,14 @@ final class PrepareOutcome {
                     wanted,
                     ProgressListener.of(
                             command.commandLine().getErr()::println,
-                            now -> progress.show(
-                                    now.bytesDone(),
-                                    now.bytesTotal(),
-                                    String.format(
-                                            Locale.ROOT, "%,d documents, %,d kept", now.documents(), now.kept()))));
+                            now -> progress.show(now.bytesDone(), now.bytesTotal(), detail(now))));
         }
+    }
+
+    private static String detail(PrepareProgress now) {
+        return now.finishing().isEmpty()
+                ? String.format(Locale.ROOT, "%,d documents, %,d kept", now.documents(), now.kept())
+                : now.finishing().english();
     }
 
     /** @return exit code: nothing kept is no success */

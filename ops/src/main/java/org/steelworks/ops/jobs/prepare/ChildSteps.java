@@ -6,14 +6,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.steelworks.core.reason.ReasonCode;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.steelworks.data.clean.actor.PrepareSteps;
+import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.clean.flow.Publication;
 import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.data.clean.flow.SearchGroup;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.Unit;
@@ -49,18 +52,24 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
     @Override
     public Optional<PrepareReport> complete(Path out, String planDigest) throws IOException {
         return Files.exists(ReportFile.in(out))
-                ? Optional.ofNullable(run(new ReadReport(out, planDigest)))
+                ? Optional.ofNullable(run(new ReadReport(out, planDigest), part -> {}))
                 : Optional.empty();
     }
 
     @Override
-    public PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
-        return run(new Publish(plan, recipe, folder));
+    public List<SearchStage> planSearch(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
+        return run(new PlanSearch(plan, recipe, folder), part -> {});
     }
 
-    private PrepareReport run(ChildTask<PrepareReport> task) throws IOException {
+    @Override
+    public PrepareReport publish(PreparePlan plan, UnitFolder folder, UnitStore store, IntConsumer progress)
+            throws IOException {
+        return run(new Publish(plan, recipe, folder), units -> progress.accept((Integer) units));
+    }
+
+    private <R> R run(ChildTask<R> task, Consumer<Object> parts) throws IOException {
         try {
-            return tasks.run(task, part -> {});
+            return tasks.run(task, parts);
         } catch (TaskAborted e) {
             // callers report any other IOException as a fault of the disk
             throw new PrepareFailure(e.getMessage(), e);
@@ -70,6 +79,31 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
     private static PrepareReport totals(PrepareReport report) {
         return new PrepareReport(
                 report.plan(), List.of(), report.total(), List.of(), List.of(), List.of(), report.text());
+    }
+
+    private static PreparePlan withOperators(PreparePlan plan, RecipeText recipe) {
+        plan.spec().sets().get(0).recipe().changedModel().ifPresent(change -> {
+            throw new PrepareFailure(change);
+        });
+        return plan.withOperators(recipe.read().recipe().operators());
+    }
+
+    private record PlanSearch(PreparePlan plan, RecipeText recipe, UnitFolder folder)
+            implements ChildTask<List<SearchStage>> {
+        @Override
+        public Kind kind() {
+            return Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "planning the duplicate search in " + plan.spec().out();
+        }
+
+        @Override
+        public List<SearchStage> run(TaskProgress progress) throws IOException {
+            return SearchGroup.plan(withOperators(plan, recipe), folder, new DurableStore());
+        }
     }
 
     private record ReadReport(Path out, String planDigest) implements ChildTask<PrepareReport> {
@@ -97,18 +131,13 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
         @Override
         public String activity() {
-            return "searching for duplicates and writing the result in "
-                    + plan.spec().out();
+            return "writing the result in " + plan.spec().out();
         }
 
         @Override
         public PrepareReport run(TaskProgress progress) throws IOException {
-            progress.report(ReasonCode.PREPARE_PUBLISHING.of());
-            plan.spec().sets().get(0).recipe().changedModel().ifPresent(change -> {
-                throw new PrepareFailure(change);
-            });
-            PreparePlan whole = plan.withOperators(recipe.read().recipe().operators());
-            return totals(new Publication(whole, folder, new DurableStore()).publish());
+            Publication publication = new Publication(withOperators(plan, recipe), folder, new DurableStore());
+            return totals(publication.publish(Runtime.getRuntime().availableProcessors(), progress::part));
         }
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.prepare;
 
+import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -61,11 +62,11 @@ public final class ChildUnits implements UnitProcesses {
 
         @Override
         public String activity() {
-            return "cleaning " + work.file();
+            return work.activity();
         }
 
         @Override
-        public UnitWork.Result run(TaskProgress progress) {
+        public UnitWork.Result run(TaskProgress progress) throws IOException {
             return work.run(Streams.SYSTEM, progress::part);
         }
     }

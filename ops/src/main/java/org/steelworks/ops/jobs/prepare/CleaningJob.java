@@ -226,7 +226,7 @@ public final class CleaningJob extends AbstractBehavior<CleaningJob.Message> {
         units = progress.unitsDone();
         long nowNs = System.nanoTime();
         JobView.Cleaning cleaning = pace.at(progress, nowNs);
-        Reason sentence = CleaningPace.sentence(cleaning);
+        Reason sentence = CleaningPace.sentence(cleaning).and(progress.finishing());
         request.replyTo().tell(new RunUpdate.Cleaned(progress.unitsDone(), progress.unitsTotal(), cleaning, sentence));
         if (!progress.heldUp().equals(heldUp)) {
             heldUp = progress.heldUp();

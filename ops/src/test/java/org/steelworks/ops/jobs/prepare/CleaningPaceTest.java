@@ -11,7 +11,7 @@ class CleaningPaceTest {
     private static final long SECOND = 1_000_000_000L;
 
     private static PrepareProgress progress(long bytes) {
-        return new PrepareProgress(3, 9, bytes, 10_000_000, 1234, 1000, 3, Reason.NONE);
+        return new PrepareProgress(3, 9, bytes, 10_000_000, 1234, 1000, 3, Reason.NONE, Reason.NONE);
     }
 
     @Test

@@ -1,0 +1,42 @@
+package org.steelworks.data.clean.actor;
+
+import java.io.IOException;
+import java.util.List;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.data.clean.Deduplicator;
+import org.steelworks.data.clean.duplicates.DuplicateSearch;
+import org.steelworks.data.clean.duplicates.SearchTask;
+import org.steelworks.data.clean.flow.SearchGroup;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitTally;
+
+/**
+ * One attempt at a task of the duplicate search.
+ *
+ * @param concurrent how many tasks may share this process's heap
+ */
+record SearchWork(
+        UnitFolder folder, List<Deduplicator> deduplicators, SearchTask task, String attempt, int concurrent) {
+    /** The tasks of one job that run on a node at a time, at most. */
+    static final int MAX_CONCURRENT = 32;
+
+    void run() throws IOException {
+        DuplicateSearch search = SearchGroup.open(folder, task.stage().group(), deduplicators);
+        search.run(task, attempt, search.memoryLongs(concurrent));
+    }
+
+    /** Runs on a thread of its own, and reports the end in any case. Returns an action that makes the attempt end soon. */
+    Runnable start(ActorRef<UnitReport> reportTo) {
+        Thread thread = Daemons.named("prepare-search").newThread(() -> {
+            try {
+                run();
+                reportTo.tell(new UnitReport.Done(attempt, UnitTally.NONE));
+            } catch (IOException | RuntimeException | Error e) {
+                reportTo.tell(new UnitReport.Failed(attempt, e.toString()));
+            }
+        });
+        thread.start();
+        return thread::interrupt;
+    }
+}

@@ -1,0 +1,60 @@
+package org.steelworks.data.clean.duplicates;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+
+/** The result of one deduplicator: a bit for each document that it drops, and the first pairs of each part of the inputs. */
+final class Marks implements Closeable {
+    private static final String BITS = "dropped";
+    private static final String PAIRS = "pairs";
+
+    private final Path folder;
+    private final DroppedPairs pairs;
+    private final MappedLongs bits;
+
+    private Marks(Path folder, DroppedPairs pairs, MappedLongs bits) {
+        this.folder = folder;
+        this.pairs = pairs;
+        this.bits = bits;
+    }
+
+    static Marks create(Path folder, SignatureSource source) throws IOException {
+        return new Marks(
+                folder,
+                new DroppedPairs(source.parts(), Duplicates.PAIRS),
+                new MappedLongs(folder.resolve(BITS), source.documents() / Long.SIZE + 1));
+    }
+
+    /** Opens what was {@link #save saved}. Any thread may then read it. */
+    static Marks open(Path folder, SignatureSource source) throws IOException {
+        DroppedPairs pairs = new DroppedPairs(source.parts(), Duplicates.PAIRS);
+        pairs.read(folder.resolve(PAIRS));
+        return new Marks(folder, pairs, new MappedLongs(folder.resolve(BITS)));
+    }
+
+    void drop(long document, long kept) {
+        bits.put(document >>> 6, bits.get(document >>> 6) | (1L << document));
+        pairs.offer(document, kept);
+    }
+
+    boolean isDropped(long document) {
+        return (bits.get(document >>> 6) & (1L << document)) != 0;
+    }
+
+    Map<Long, Long> pairs(int part) {
+        return Collections.unmodifiableMap(pairs.of(part));
+    }
+
+    void save() throws IOException {
+        bits.force();
+        pairs.write(folder.resolve(PAIRS));
+    }
+
+    @Override
+    public void close() {
+        bits.close();
+    }
+}

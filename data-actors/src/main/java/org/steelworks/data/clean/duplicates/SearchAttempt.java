@@ -1,0 +1,219 @@
+package org.steelworks.data.clean.duplicates;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.IntStream;
+import org.agrona.CloseHelper;
+import org.steelworks.data.clean.Likeness;
+import org.steelworks.data.clean.duplicates.SearchStage.Step;
+
+/** One attempt at a task of the search. {@link SearchStage.Step} says what each kind of task does. */
+final class SearchAttempt {
+    /** Each different hash with its first document. */
+    private static final String DISTINCT = "distinct";
+
+    private final DuplicateSearch search;
+    private final SignatureSource source;
+    private final SearchTask task;
+    private final int deduplicator;
+    private final Likeness likeness;
+    private final Path folder;
+    private final int memoryLongs;
+
+    /** @param folder receives the result and temporary files */
+    SearchAttempt(DuplicateSearch search, SearchTask task, Path folder, int memoryLongs) {
+        this.search = search;
+        this.source = search.source();
+        this.task = task;
+        this.deduplicator = task.stage().deduplicator();
+        this.likeness = source.deduplicators().get(deduplicator).likeness();
+        this.folder = folder;
+        this.memoryLongs = memoryLongs;
+    }
+
+    void run() throws IOException {
+        switch (task.stage().step()) {
+            case KEYS -> table().write(task.number(), folder);
+            case SORT -> sort();
+            case NEAR -> near((Likeness.Near) likeness);
+            case PARTITION -> partition();
+            case VERIFY -> verify((Likeness.Verified) likeness);
+            case MARK -> mark();
+        }
+    }
+
+    private KeyTable table() {
+        return new KeyTable(source, deduplicator, results(Step.KEYS));
+    }
+
+    private List<Path> results(Step step) {
+        return search.results(deduplicator, step);
+    }
+
+    /** This task's consecutive share of the numbers below {@code total}. */
+    private int[] share(int total) {
+        int tasks = task.stage().size();
+        return IntStream.range(task.number() * total / tasks, (task.number() + 1) * total / tasks)
+                .toArray();
+    }
+
+    private void sort() throws IOException {
+        KeyTable table = table();
+        int width = table.width();
+        try (Duplicates earlier = search.resultBefore(deduplicator);
+                LongWriter buckets = new LongWriter(folder.resolve(Buckets.FILE));
+                LongWriter distinct =
+                        likeness instanceof Likeness.Near ? new LongWriter(folder.resolve(DISTINCT)) : null) {
+            for (int key : share(KeyTable.keys(source.deduplicators().get(deduplicator)))) {
+                try (RecordSorter sorter = new RecordSorter(folder, width + 1, memoryLongs)) {
+                    table.read(key, record -> {
+                        if (earlier.droppedBy(record[width]) == 0) {
+                            sorter.add(record);
+                        }
+                    });
+                    writeBuckets(sorter.sorted(), width, buckets, distinct);
+                }
+            }
+        }
+    }
+
+    /** @param distinct receives the first record of each key; may be null */
+    private static void writeBuckets(RecordSorter.Sorted sorted, int width, LongWriter buckets, LongWriter distinct)
+            throws IOException {
+        long[] record = new long[width + 1];
+        long[] first = new long[width + 1];
+        for (long size = 0; sorted.next(record); size++) {
+            if (size == 0 || first[0] != record[0] || !Arrays.equals(first, 0, width, record, 0, width)) {
+                System.arraycopy(record, 0, first, 0, record.length);
+                size = 0;
+                if (distinct != null) {
+                    distinct.write(record, record.length);
+                }
+            } else if (size == 1) {
+                Buckets.writePair(buckets, first[width], record[width]);
+            } else {
+                Buckets.write(buckets, first[width], record[width]);
+            }
+        }
+    }
+
+    private void near(Likeness.Near near) throws IOException {
+        List<Long> masks = HashBlocks.masks(near);
+        try (LongFile distinct = new LongFile(results(Step.SORT).get(0).resolve(DISTINCT));
+                LongWriter pairs = new LongWriter(folder.resolve(Buckets.FILE))) {
+            for (int number : share(masks.size())) {
+                long mask = masks.get(number);
+                compareUnder(mask, distinct.all(), new NearGroup(near, mask, pairs));
+            }
+        }
+    }
+
+    /** Hashes that agree in the mask's bits are adjacent when they are sorted by those bits. */
+    private void compareUnder(long mask, LongFile.Cursor distinct, NearGroup group) throws IOException {
+        try (RecordSorter sorter = new RecordSorter(folder, 3, 1, memoryLongs)) {
+            while (distinct.hasNext()) {
+                long hash = distinct.next();
+                sorter.add(hash & mask, hash, distinct.next());
+            }
+            RecordSorter.Sorted sorted = sorter.sorted();
+            long[] record = new long[3];
+            for (long key = 0; sorted.next(record); key = record[0]) {
+                if (record[0] != key) {
+                    group.clear();
+                }
+                group.add(record[1], record[2]);
+            }
+        }
+    }
+
+    /** Documents that no chain of buckets connects cannot affect each other, so they can be decided separately. */
+    private void partition() throws IOException {
+        int count = results(Step.VERIFY).size();
+        List<LongWriter> partitions = new ArrayList<>();
+        try (Clusters clusters = clusters()) {
+            readBuckets(Step.SORT, clusters::join);
+            for (int i = 0; i < count; i++) {
+                partitions.add(new LongWriter(folder.resolve(Buckets.FILE + i)));
+            }
+            readBuckets(Step.SORT, (first, document) -> {
+                // Fibonacci hashing, because duplicates may occur at regular intervals
+                int hash = (int) ((clusters.first(first) * 0x9E3779B97F4A7C15L) >>> 33);
+                Buckets.write(partitions.get(hash % count), first, document);
+            });
+        } finally {
+            CloseHelper.closeAll(partitions);
+        }
+    }
+
+    private void verify(Likeness.Verified verified) throws IOException {
+        Path partition = results(Step.PARTITION).get(0).resolve(Buckets.FILE + task.number());
+        try (SignatureCache signatures = new SignatureCache(table());
+                LongWriter pairs = new LongWriter(folder.resolve(Buckets.FILE))) {
+            new VerifiedSearch(verified, signatures).search(partition, folder, memoryLongs, (document, kept) -> {
+                boolean dropped = mayDrop(document, kept);
+                if (dropped) {
+                    Buckets.writePair(pairs, kept, document);
+                }
+                return dropped;
+            });
+        }
+    }
+
+    private void mark() throws IOException {
+        try (Marks marks = Marks.create(folder, source)) {
+            if (likeness instanceof Likeness.Equal) {
+                markBuckets(Step.SORT, first -> first, marks);
+            } else if (likeness instanceof Likeness.Verified) {
+                markBuckets(Step.VERIFY, first -> first, marks);
+            } else {
+                markClusters(marks);
+            }
+            marks.save();
+        }
+    }
+
+    /** @param kept the document that the report shows for the first one of a bucket */
+    private void markBuckets(Step step, LongUnaryOperator kept, Marks marks) throws IOException {
+        readBuckets(step, (first, document) -> {
+            if (mayDrop(document, first)) {
+                marks.drop(document, kept.applyAsLong(first));
+            }
+        });
+    }
+
+    private void markClusters(Marks marks) throws IOException {
+        try (Clusters clusters = clusters()) {
+            if (likeness instanceof Likeness.Near) {
+                readBuckets(Step.NEAR, clusters::join);
+                // the clusters hold only the first document of each hash
+                markBuckets(Step.SORT, clusters::first, marks);
+            } else {
+                readBuckets(Step.SORT, clusters::join);
+            }
+            for (long document = 0; document < source.documents(); document++) {
+                long kept = clusters.first(document);
+                if (mayDrop(document, kept)) {
+                    marks.drop(document, kept);
+                }
+            }
+        }
+    }
+
+    private boolean mayDrop(long document, long kept) {
+        return document != kept && !source.related().test(document, kept);
+    }
+
+    private Clusters clusters() throws IOException {
+        return new Clusters(folder.resolve("clusters"), source.documents());
+    }
+
+    private void readBuckets(Step step, Buckets.Sink sink) throws IOException {
+        for (Path result : results(step)) {
+            Buckets.read(result.resolve(Buckets.FILE), sink);
+        }
+    }
+}

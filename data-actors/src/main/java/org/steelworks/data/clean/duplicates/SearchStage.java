@@ -1,0 +1,42 @@
+package org.steelworks.data.clean.duplicates;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Tasks of the duplicate search that can run at the same time, once all earlier stages are complete.
+ *
+ * @param group the number of the inputs that are compared with each other
+ * @param deduplicator within the group, from 0
+ * @param size the number of tasks
+ */
+public record SearchStage(int group, int deduplicator, Step step, int size) {
+    /** What the tasks of a stage do, in the order of the stages. */
+    public enum Step {
+        /** Copies the keys out of a range of signature files. */
+        KEYS,
+        /** Sorts some of the keys, and writes the buckets of documents that share one. */
+        SORT,
+        /** Finds the pairs of near hashes under some of the masks. */
+        NEAR,
+        /** Divides the buckets into partitions that have no document in common. */
+        PARTITION,
+        /** Compares the candidates of one partition. */
+        VERIFY,
+        /** Records which documents the deduplicator drops. */
+        MARK
+    }
+
+    public List<SearchTask> tasks() {
+        return IntStream.range(0, size)
+                .mapToObj(number -> new SearchTask(this, number))
+                .toList();
+    }
+
+    /** Whether this stage's files are still read after {@code complete}, which is this stage or a later one. */
+    boolean isNeededAfter(SearchStage complete) {
+        boolean marked = complete.step == Step.MARK || complete.group != group || complete.deduplicator != deduplicator;
+        boolean partitioned = complete.step == Step.PARTITION || complete.step == Step.VERIFY;
+        return step == Step.MARK || !(marked || (step == Step.SORT && partitioned));
+    }
+}

@@ -1,0 +1,109 @@
+package org.steelworks.data.clean.flow;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
+import org.steelworks.data.read.unit.Unit;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitStore;
+
+/**
+ * Writes the documents of one input set in parts. After each part it records its position and deletes that part's unit files. The
+ * disk therefore holds only one part twice, and a kill loses only one part.
+ */
+final class DocumentFile {
+    /** The length of a part, in units of the plan's size. */
+    static final int PART_UNITS = 16;
+
+    private final List<Unit> units;
+    private final long partBytes;
+    private final UnitFolder folder;
+    private final UnitStore store;
+    private final String name;
+    private final Path file;
+    private final StateFile<Position> state;
+
+    /**
+     * What is durable in the file.
+     *
+     * @param duplicateBytes the text that was left out, by the name of the deduplicator
+     * @param output null until the file is complete
+     */
+    record Position(int units, long bytes, Map<String, Long> duplicateBytes, PrepareReport.Output output) {}
+
+    DocumentFile(PreparePlan plan, int set, UnitFolder folder, UnitStore store) {
+        this.units = plan.units(set);
+        this.partBytes = PART_UNITS * plan.spec().unitBytes();
+        this.folder = folder;
+        this.store = store;
+        this.name = plan.spec().sets().get(set).name() + ".jsonl";
+        this.file = new ResultFiles(folder, store).aside(name);
+        this.state = new StateFile<>(folder, name + ".position", Position.class);
+    }
+
+    /**
+     * Completes the file, and returns the last position.
+     *
+     * @param written receives the number of units of each part, those of earlier runs included
+     */
+    Position write(UnitLines lines, IntConsumer written) throws IOException {
+        Position position = state.read().orElse(new Position(0, 0, Map.of(), null));
+        release(0, position.units, written);
+        if (position.output != null) {
+            return position;
+        }
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            if (channel.size() < position.bytes) {
+                throw StateFile.damaged(
+                        folder, file + " has " + channel.size() + " bytes, but " + position.bytes + " were written");
+            }
+            channel.truncate(position.bytes).position(position.bytes);
+            return append(position, channel, lines, written);
+        }
+    }
+
+    private Position append(Position start, FileChannel channel, UnitLines lines, IntConsumer written)
+            throws IOException {
+        Position recorded = start;
+        Map<String, Long> duplicateBytes = new HashMap<>(start.duplicateBytes);
+        DigestedOutput out = new DigestedOutput(new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16));
+        try (out) {
+            out.resumeAfter(file);
+            for (int next = start.units; next < units.size(); next++) {
+                if (channel.position() - recorded.bytes >= partBytes) {
+                    channel.force(true);
+                    recorded = commit(
+                            recorded,
+                            new Position(next, channel.position(), Map.copyOf(duplicateBytes), null),
+                            written);
+                }
+                lines.documents(units.get(next), out, duplicateBytes);
+                out.flush();
+            }
+            channel.force(true);
+        }
+        PrepareReport.Output output = new PrepareReport.Output(name, Files.size(file), out.digest());
+        return commit(recorded, new Position(units.size(), output.bytes(), duplicateBytes, output), written);
+    }
+
+    private Position commit(Position before, Position now, IntConsumer written) throws IOException {
+        state.write(now, store);
+        release(before.units, now.units, written);
+        return now;
+    }
+
+    private void release(int from, int to, IntConsumer written) throws IOException {
+        for (Unit unit : units.subList(from, to)) {
+            Files.deleteIfExists(folder.part(unit.number(), UnitFolder.Part.DOCUMENTS));
+        }
+        written.accept(to - from);
+    }
+}

@@ -1,0 +1,125 @@
+package org.steelworks.data.clean.flow;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.data.clean.Deduplicator;
+import org.steelworks.data.clean.duplicates.DuplicateSearch;
+import org.steelworks.data.clean.duplicates.Ranges;
+import org.steelworks.data.clean.duplicates.SearchFolder;
+import org.steelworks.data.clean.duplicates.SearchStage;
+import org.steelworks.data.clean.duplicates.SignatureSource;
+import org.steelworks.data.read.unit.Unit;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitStore;
+import org.steelworks.data.read.unit.UnitTally;
+
+/**
+ * The units whose documents are compared with each other: those of all input sets with the same deduplicators. A group is stored
+ * in the units' folder, so that a data node can run a search task without the plan.
+ */
+public final class SearchGroup {
+    private final int number;
+    private final List<Deduplicator> deduplicators;
+    private final List<Member> members;
+    private final Ranges contents;
+
+    /**
+     * A unit of the group.
+     *
+     * @param end the number of documents in this unit and all before it
+     * @param oneText whether its documents are parts of one text
+     */
+    record Member(int unit, int set, long end, boolean oneText) {}
+
+    private SearchGroup(int number, List<Deduplicator> deduplicators, List<Member> members) {
+        this.number = number;
+        this.deduplicators = deduplicators;
+        this.members = members;
+        this.contents = new Ranges(members.stream().mapToLong(Member::end).toArray());
+    }
+
+    /** The deduplicators of each group of a plan, by the group's number. */
+    public static List<List<Deduplicator>> deduplicators(PreparePlan plan) {
+        return plan.spec().sets().stream()
+                .map(set -> set.recipe().deduplicators())
+                .filter(deduplicators -> !deduplicators.isEmpty())
+                .distinct()
+                .toList();
+    }
+
+    static List<SearchGroup> of(PreparePlan plan, Map<Integer, UnitTally> tallies) {
+        List<SearchGroup> groups = new ArrayList<>();
+        for (List<Deduplicator> deduplicators : deduplicators(plan)) {
+            List<Member> members = new ArrayList<>();
+            long documents = 0;
+            for (Unit unit : plan.units()) {
+                if (plan.set(unit).recipe().deduplicators().equals(deduplicators)) {
+                    documents += tallies.get(unit.number()).kept();
+                    members.add(new Member(
+                            unit.number(),
+                            unit.file().set(),
+                            documents,
+                            unit.file().container().isOneDocument()));
+                }
+            }
+            groups.add(new SearchGroup(groups.size(), deduplicators, members));
+        }
+        return groups;
+    }
+
+    /** Stores the groups of a plan whose units are done, and returns the stages of their searches. */
+    public static List<SearchStage> plan(PreparePlan plan, UnitFolder folder, UnitStore store) throws IOException {
+        List<SearchStage> stages = new ArrayList<>();
+        for (SearchGroup group : of(plan, plan.tallies(folder))) {
+            // the scratch files of a search that an earlier release left unfinished
+            new UnitFolder(folder.folder().resolve("duplicates-" + group.number)).remove();
+            file(folder, group.number).write(group.members.toArray(Member[]::new), store);
+            stages.addAll(group.search(folder).stages());
+        }
+        return stages;
+    }
+
+    /** The search of a stored group. */
+    public static DuplicateSearch open(UnitFolder folder, int number, List<Deduplicator> deduplicators)
+            throws IOException {
+        StateFile<Member[]> file = file(folder, number);
+        Member[] members =
+                file.read().orElseThrow(() -> new IOException(file.name() + " is missing in " + folder.folder()));
+        return new SearchGroup(number, deduplicators, List.of(members)).search(folder);
+    }
+
+    private static StateFile<Member[]> file(UnitFolder folder, int number) {
+        return new StateFile<>(folder, "group-" + number + ".json", Member[].class);
+    }
+
+    /** The parts of the search are the input sets by number. A set of another group is an empty part. */
+    DuplicateSearch search(UnitFolder folder) {
+        long[] setEnds = new long[members.get(members.size() - 1).set() + 1];
+        members.forEach(member -> setEnds[member.set()] = member.end());
+        for (int set = 1; set < setEnds.length; set++) {
+            setEnds[set] = Math.max(setEnds[set], setEnds[set - 1]);
+        }
+        SignatureSource source = new SignatureSource(
+                file -> folder.part(members.get(file).unit(), UnitFolder.Part.SIGNATURES),
+                contents,
+                new Ranges(setEnds),
+                deduplicators,
+                this::ofOneText);
+        return new DuplicateSearch(source, SearchFolder.of(folder), number);
+    }
+
+    private boolean ofOneText(long document, long other) {
+        Member member = member(document);
+        return member.oneText() && member.equals(member(other));
+    }
+
+    Member member(long document) {
+        return members.get(contents.indexOf(document));
+    }
+
+    List<Member> members() {
+        return members;
+    }
+}

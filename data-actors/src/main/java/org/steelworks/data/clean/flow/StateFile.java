@@ -1,0 +1,41 @@
+package org.steelworks.data.clean.flow;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.data.read.unit.UnitFolder;
+import org.steelworks.data.read.unit.UnitStore;
+
+/** A record in a JSON file of the units' folder, from which a step resumes. It is replaced in one step. */
+record StateFile<T>(UnitFolder folder, String name, Class<T> type) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    Optional<T> read() throws IOException {
+        Path file = folder.folder().resolve(name);
+        try {
+            return Optional.of(JSON.readValue(Files.readAllBytes(file), type));
+        } catch (NoSuchFileException notWrittenYet) {
+            return Optional.empty();
+        } catch (JsonProcessingException e) {
+            throw damaged(folder, file + " is damaged (" + e.getOriginalMessage() + ")");
+        }
+    }
+
+    void write(T value, UnitStore store) throws IOException {
+        Path aside = folder.folder().resolve(name + ".aside");
+        try (OutputStream out = store.create(aside)) {
+            out.write(JSON.writeValueAsBytes(value));
+        }
+        store.publish(aside, folder.folder().resolve(name));
+    }
+
+    /** The failure for state from which the job cannot resume. */
+    static PrepareFailure damaged(UnitFolder folder, String cause) {
+        return new PrepareFailure(cause + "; remove the folder " + folder.folder() + " to clean everything again");
+    }
+}
