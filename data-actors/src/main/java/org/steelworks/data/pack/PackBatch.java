@@ -26,7 +26,11 @@ record PackBatch(List<Row> rows, long lines, long blankLines, long end, Boundary
 
     /** @param ids with the end token; null if the text holds half of a surrogate pair, by Steel-LLM's rules only */
     @SuppressWarnings("ArrayRecordComponent")
-    record Document(long number, int[] ids) implements Row {}
+    record Document(long number, int[] ids, boolean delimited) implements Row {
+        Document at(long line) {
+            return new Document(line, ids, delimited);
+        }
+    }
 
     /** @param stops whether Steel-LLM's packing process ends here */
     record Rejected(long number, String reason, String excerpt, boolean stops) implements Row {}

@@ -88,7 +88,7 @@ final class PackProcess {
             }
             return;
         }
-        group.add(new PackBatch.Document(line, ((PackBatch.Document) row).ids()));
+        group.add(((PackBatch.Document) row).at(line));
         if (group.size() == shared.groupRows()) {
             release(file, line);
         }
@@ -105,7 +105,11 @@ final class PackProcess {
         long sealed = packer.sealed();
         for (PackBatch.Document document : group) {
             try {
-                sources.add(new SourceFile.Source(file.name(), document.number()), packer.tokens(), document.ids());
+                sources.add(
+                        new SourceFile.Source(file.name(), document.number()),
+                        packer.tokens(),
+                        document.ids().length,
+                        document.delimited());
             } catch (IOException e) {
                 throw writer.failed(e);
             }

@@ -7,6 +7,7 @@ import java.util.List;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.shard.SourceWriter;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -43,7 +44,11 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         int[] text = tokenizer.encode(row.text());
         int[] ids = Arrays.copyOf(text, text.length + 1);
         ids[text.length] = eos;
-        return new PackBatch.Document(number, ids);
+        return document(number, ids);
+    }
+
+    private PackBatch.Row document(long number, int[] ids) {
+        return new PackBatch.Document(number, ids, ids != null && SourceWriter.isDelimited(ids, eos));
     }
 
     private PackBatch.Row original(RawLine line) {
@@ -63,7 +68,6 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         }
         String text = ((FieldRule.Text) row).text();
         boolean valid = Tokenizer.unpairedSurrogate(text) < 0;
-        return new PackBatch.Document(
-                line.number(), valid ? tokenizer.encode(text + PackRules.Original.DOCUMENT_END) : null);
+        return document(line.number(), valid ? tokenizer.encode(text + PackRules.Original.DOCUMENT_END) : null);
     }
 }

@@ -2,8 +2,6 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -18,7 +16,6 @@ import org.steelworks.data.shard.format.TokenType;
 
 /** Writes the shards of one packing process. The caller hashes and syncs them. Not thread-safe. */
 public final class ShardWriter implements Packer.Shards, AutoCloseable {
-    private static final int BUFFER_BYTES = 1 << 20;
     private static final int PADDING_TOKENS = 4096;
 
     /**
@@ -41,7 +38,7 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     private final String prefix;
     private final Format format;
     private final List<Sealed> sealed = new ArrayList<>();
-    private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    private final TokenOutput output;
     private int current;
     private FileChannel channel;
 
@@ -51,6 +48,7 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         this.folder = folder;
         this.prefix = prefix;
         this.format = format;
+        this.output = new TokenOutput(format.type());
     }
 
     /** The shards sealed since the last call, in order. */
@@ -64,15 +62,7 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
     public void tokens(int[] ids, int from, int to) {
         try {
             openIfNeeded();
-            int at = from;
-            while (at < to) {
-                if (buffer.remaining() < Long.BYTES) {
-                    drain();
-                }
-                int count = Math.min(to - at, buffer.remaining() / format.type().bytes());
-                format.type().put(buffer, ids, at, count);
-                at += count;
-            }
+            output.write(ids, from, to);
         } catch (IOException e) {
             throw failed(e);
         }
@@ -90,11 +80,9 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
             for (long left = elements - used; left > 0; left -= padding.length) {
                 tokens(padding, 0, (int) Math.min(left, padding.length));
             }
-            drain();
+            output.flush();
             ShardHeader header = new ShardHeader(format.type(), elements);
-            if (cut) {
-                channel.write(header.encode(), 0);
-            }
+            Disk.write(channel, header.encode());
             channel.close();
             channel = null;
             sealed.add(new Sealed(folder.resolve(name(current)), header, elements / format.blockLength(), used));
@@ -117,14 +105,8 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
         if (channel == null) {
             channel = FileChannel.open(
                     folder.resolve(name(current)), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            buffer.put(new ShardHeader(format.type(), format.elements()).encode());
+            output.begin(channel, ShardHeader.BYTES);
         }
-    }
-
-    private void drain() throws IOException {
-        buffer.flip();
-        Disk.write(channel, buffer);
-        buffer.clear();
     }
 
     private String name(int number) {
@@ -146,6 +128,7 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        output.close();
         if (channel != null) {
             channel.close();
         }

@@ -47,17 +47,13 @@ public final class SourceWriter implements Closeable {
         this.end = end;
     }
 
-    /**
-     * Adds a document. Positions must increase.
-     *
-     * @param position of its first token in the series
-     */
-    public void add(SourceFile.Source source, long position, int[] tokens) throws IOException {
+    /** Whether a document's last token, and no other, is the end token. */
+    public static boolean isDelimited(int[] tokens, int end) {
         int firstEnd = 0;
         while (firstEnd < tokens.length && tokens[firstEnd] != end) {
             firstEnd++;
         }
-        add(source, position, tokens.length, firstEnd == tokens.length - 1);
+        return firstEnd == tokens.length - 1;
     }
 
     /** Adds an example of the row that holds this position. */
@@ -65,8 +61,13 @@ public final class SourceWriter implements Closeable {
         add(source, position, 1, false);
     }
 
-    /** @param delimited whether the record's last token, and no other, is the end token */
-    private void add(SourceFile.Source source, long position, long tokens, boolean delimited) throws IOException {
+    /**
+     * Adds a document. Positions must increase.
+     *
+     * @param position of its first token in the series
+     * @param delimited see {@link #isDelimited}
+     */
+    public void add(SourceFile.Source source, long position, long tokens, boolean delimited) throws IOException {
         long first = Math.max(firstShard, position / shardTokens);
         for (long number = first; number <= (position + tokens - 1) / shardTokens; number++) {
             if (number != shard) {

@@ -61,23 +61,6 @@ public enum TokenType {
         }
     }
 
-    /** The same for {@code count} ids. The two types that packing writes are copied in bulk. */
-    public void put(ByteBuffer into, int[] ids, int from, int count) {
-        int end = into.position() + count * bytes;
-        switch (this) {
-            case INT32 -> into.asIntBuffer().put(ids, from, count);
-            case UINT16 -> {
-                short[] narrow = new short[count];
-                for (int i = 0; i < count; i++) {
-                    narrow[i] = (short) ids[from + i];
-                }
-                into.asShortBuffer().put(narrow);
-            }
-            default -> Arrays.stream(ids, from, from + count).forEach(id -> put(into, id));
-        }
-        into.position(end);
-    }
-
     /** Reads {@code count} ids that begin at byte {@code at} of a little-endian buffer; ids beyond 32 bits overflow. */
     public void get(ByteBuffer from, int at, int[] into, int offset, int count) {
         switch (this) {

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.console;
 
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.steelworks.ops.jobs.files.Eta;
 
 /** Progress of one piece of work with the time left, shown as a {@link StatusLine}. Safe for any thread. */
@@ -24,14 +25,19 @@ public final class ProgressLine implements AutoCloseable {
      * @param done of {@code total}, in any unit; what was done before the first call does not count for the time left
      * @param detail shown behind the share
      */
-    public synchronized void show(long done, long total, String detail) {
+    public void show(long done, long total, String detail) {
+        show(done, total, () -> detail);
+    }
+
+    /** The same for frequent calls: the detail is made only when it is shown. */
+    public synchronized void show(long done, long total, Supplier<String> detail) {
         if (firstDone < 0) {
             firstDone = done;
         }
         status.show(() -> new FittedLine()
                 .add("  " + what)
                 .add((total == 0 ? 100 : done * 100 / total) + "%")
-                .add(detail, 1)
+                .add(detail.get(), 1)
                 .add("left " + Eta.text(secondsLeft(done, total, nanoClock.getAsLong()))));
     }
 

@@ -174,7 +174,8 @@ public final class PackCommand implements Callable<Integer> {
                     now -> progress.show(
                             now.bytesRead(),
                             now.bytesTotal(),
-                            String.format(Locale.ROOT, "%,d documents, %,d tokens", now.documents(), now.tokens())),
+                            () -> String.format(
+                                    Locale.ROOT, "%,d documents, %,d tokens", now.documents(), now.tokens())),
                     progress::say);
         }
     }

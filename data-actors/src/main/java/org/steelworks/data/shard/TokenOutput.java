@@ -1,0 +1,97 @@
+package org.steelworks.data.shard;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.data.shard.format.TokenType;
+
+/** Converts token ids to bytes and writes them, on a few threads with one buffer each. Its caller is one thread. */
+final class TokenOutput implements AutoCloseable {
+    private static final int BUFFERS = 4;
+    private static final int BUFFER_TOKENS = 1 << 17;
+
+    private final TokenType type;
+    private final ExecutorService threads = Executors.newFixedThreadPool(BUFFERS, Daemons.named("shard-write"));
+    private final Deque<Future<int[]>> writing = new ArrayDeque<>();
+    private int[] buffer = new int[BUFFER_TOKENS];
+    private int used;
+    private FileChannel file;
+    private long position;
+
+    TokenOutput(TokenType type) {
+        this.type = type;
+    }
+
+    /** Continues in another file. The one before must be flushed. */
+    void begin(FileChannel next, long from) {
+        file = next;
+        position = from;
+    }
+
+    void write(int[] ids, int from, int to) throws IOException {
+        int at = from;
+        while (at < to) {
+            int count = Math.min(to - at, buffer.length - used);
+            System.arraycopy(ids, at, buffer, used, count);
+            at += count;
+            used += count;
+            if (used == buffer.length) {
+                submit();
+                buffer = writing.size() < BUFFERS ? new int[BUFFER_TOKENS] : awaitOldest();
+            }
+        }
+    }
+
+    /** Waits until the file has all tokens. */
+    void flush() throws IOException {
+        submit();
+        while (!writing.isEmpty()) {
+            buffer = awaitOldest();
+        }
+    }
+
+    private void submit() {
+        FileChannel target = file;
+        int[] ids = buffer;
+        int count = used;
+        long start = position;
+        writing.add(threads.submit(() -> {
+            ByteBuffer bytes = ByteBuffer.allocate(count * type.bytes()).order(ByteOrder.LITTLE_ENDIAN);
+            for (int i = 0; i < count; i++) {
+                type.put(bytes, ids[i]);
+            }
+            bytes.flip();
+            while (bytes.hasRemaining()) {
+                target.write(bytes, start + bytes.position());
+            }
+            return ids;
+        }));
+        position += (long) count * type.bytes();
+        used = 0;
+    }
+
+    private int[] awaitOldest() throws IOException {
+        try {
+            return writing.remove().get();
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause().getMessage(), e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        }
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}
