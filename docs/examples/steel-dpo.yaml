@@ -2,7 +2,7 @@
 kind: dpo
 model: {init: steel-llm-sft}
 data:
-  train: [{path: ultrafeedback_zh.jsonl}, {path: ultrafeedback_en.jsonl}]
+  train: [{path: ultrafeedback_chinese.jsonl}, {path: ultrafeedback_english.jsonl}]  # no weights: 4 to 1 by their sizes
   sequence_length: 1536
   too_long: llama-factory
 dpo: {beta: 0.1}

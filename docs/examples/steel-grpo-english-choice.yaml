@@ -2,8 +2,8 @@
 kind: grpo
 model: {init: Qwen2.5-1.5B}
 data:
-  train: [{path: english_choice-train.jsonl}]
-  validation: [{path: english_choice-test.jsonl}]
+  train: [{path: openbookqa_prompts_train.jsonl}]
+  validation: [{path: openbookqa_prompts_test.jsonl}]
 grpo: {completions: 8, prompt_tokens: 384, new_tokens: 1024, temperature: 1.0, clip: 0.2, kl: 0.001, entropy: 0.001, reward: {name: choice_en}}
 train:
   epochs: 10

@@ -2,8 +2,8 @@
 kind: grpo
 model: {init: Qwen2.5-1.5B}
 data:
-  train: [{path: gsm8k-train.jsonl}]
-  validation: [{path: gsm8k-test.jsonl}]
+  train: [{path: gsm8k_prompts_train.jsonl}]
+  validation: [{path: gsm8k_prompts_test.jsonl}]
 grpo: {completions: 8, prompt_tokens: 384, new_tokens: 1024, temperature: 1.0, clip: 0.2, kl: 0.001, entropy: 0.001, reward: {name: gsm8k}}
 train:
   epochs: 10

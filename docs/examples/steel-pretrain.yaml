@@ -1,9 +1,9 @@
 # Steel-LLM's pretraining: 1.12 billion parameters and 1.13 trillion tokens on eight GPUs.
-# Put in your paths; steel pack makes the shards.
+# docs/guides/reproduce-steel-llm.md makes the shards. Several machines need a link of 100 Gbit/s each.
 kind: pretrain
 model: {config: steel-pretrain.json}
 data:
-  train: [{path: shards}]
+  train: [{path: shards}]  # all sets in one folder, so that each set's share follows its size
   sequence_length: 2048
 train:
   device: cuda
@@ -13,5 +13,5 @@ train:
   precision: bf16-mixed
   optimizer: {lr: 3.0e-4, betas: [0.9, 0.95], weight_decay: 0.05, grad_clip: 1.0}
   schedule: {name: cosine, warmup_steps: 1000, micro_steps: 8}
-checkpoint: {every_steps: 20000}
+checkpoint: {every_steps: 20000, keep_every: 20000}  # 54 checkpoints take 730 GB
 cluster: {workers: {min: 8, max: 64}}

@@ -6,10 +6,10 @@ data:
     - {path: infinity_chinese.jsonl}
     - {path: wanjuan_exam.jsonl}
     - {path: ruozhiba.jsonl}
-    - {path: code_feedback.jsonl}
-    - {path: openhermes.jsonl}
-    - {path: webinstruct.jsonl}
-    - {path: english_choice.jsonl}
+    - {path: code_feedback_random20.jsonl}
+    - {path: openhermes_random20.jsonl}
+    - {path: webinstruct_english_random20.jsonl}
+    - {path: english_choice.jsonl}  # openbookqa.jsonl, ai2_arc.jsonl and logiqa.jsonl in one file
   sequence_length: 768
   too_long: llama-factory
 train:
