@@ -82,6 +82,11 @@ public record CheckpointCatalog(Store store) {
 
     /** The same among the checkpoints of steps up to {@code last}. */
     public Recovery recover(RecoveryRule.Wanted wanted, long last) throws IOException {
+        return recover(wanted, last, new CheckpointVerdicts());
+    }
+
+    /** The same, without reading a checkpoint that already has a verdict. */
+    public Recovery recover(RecoveryRule.Wanted wanted, long last, CheckpointVerdicts verdicts) throws IOException {
         List<Listing> listings =
                 list().stream().filter(listing -> listing.step() <= last).toList();
         List<RecoveryRule.Candidate> candidates = new ArrayList<>();
@@ -90,7 +95,7 @@ public record CheckpointCatalog(Store store) {
             RecoveryRule.Decision decision = RecoveryRule.decide(candidates, wanted);
             if (decision instanceof RecoveryRule.Verify verify) {
                 int index = indexOf(listings, verify.step());
-                String fault = fault(listings.get(index).checkpoint());
+                String fault = verdicts.fault(listings.get(index).checkpoint());
                 candidates.set(index, candidates.get(index).checked(fault));
             } else if (decision instanceof RecoveryRule.Take take) {
                 CheckpointFolder taken =

@@ -51,6 +51,15 @@ public record Generation(long number, List<Member> members, List<LeafRange> rang
         return held;
     }
 
+    /** Buckets that have a holder on a node. Its workers read no others from a checkpoint. */
+    public BitSet heldOn(String node) {
+        BitSet held = new BitSet();
+        IntStream.range(0, members.size())
+                .filter(member -> members.get(member).worker().node().equals(node))
+                .forEach(member -> held.or(heldBy(member)));
+        return held;
+    }
+
     /** Buckets that a member (index) sums. */
     public int[] primaryOf(int member) {
         return IntStream.range(0, buckets())

@@ -1,7 +1,10 @@
 package org.steelworks.core.step;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.Generation;
 
 /** Brings a member's buckets to the base of a new generation: loads them from the checkpoint, or asks peers for them. */
 final class CatchUp {
@@ -27,8 +30,11 @@ final class CatchUp {
         List<Integer> loadStates = new ArrayList<>();
         List<Integer> loadWeights = new ArrayList<>();
         MissingItems missing = new MissingItems(seat.members());
+        BitSet notFetched = notFetched();
         for (int b = 0; b < buckets.count(); b++) {
-            int source = seat.plan().sources()[b];
+            int source = notFetched.get(b)
+                    ? seat.exchange().comesFrom(seat.index(), b)
+                    : seat.plan().sources()[b];
             if (buckets.isUpdating(b) || (source >= 0 && buckets.isLoading(b))) {
                 continue;
             }
@@ -49,6 +55,18 @@ final class CatchUp {
         }
         missing.ask(port);
         repair.asked(nowNs);
+    }
+
+    /** A machine fetches only the buckets of a checkpoint that it holds. The other weights take the same route as after a step. */
+    private BitSet notFetched() {
+        if (seat.plan().base().source() != Base.Source.CHECKPOINT) {
+            return new BitSet();
+        }
+        Generation generation = seat.plan().generation();
+        BitSet others = generation.heldOn(
+                generation.members().get(seat.index()).worker().node());
+        others.flip(0, buckets.count());
+        return others;
     }
 
     private static void pick(int source, int bucket, List<Integer> loads, MissingItems missing, Item item) {

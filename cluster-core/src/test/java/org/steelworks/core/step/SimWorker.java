@@ -667,6 +667,11 @@ final class SimWorker implements StepPort {
         }
         List<Integer> all = new ArrayList<>(states);
         all.addAll(compute);
+        if (base.source() == Base.Source.CHECKPOINT) {
+            BitSet fetched = machine.plan().generation().heldOn(host());
+            world.check(all.stream().allMatch(fetched::get), id + " loads a bucket that its machine did not fetch");
+            world.partialLoads += fetched.cardinality() < world.values.buckets ? 1 : 0;
+        }
         for (int b : all) {
             once("load of bucket " + b + " from " + base + (states.contains(b) ? "" : ", weights alone"));
             onDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {

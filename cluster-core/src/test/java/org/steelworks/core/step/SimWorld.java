@@ -96,6 +96,8 @@ final class SimWorld {
     private final Set<Long> chapterEnds = new HashSet<>();
     /** Buckets whose state came while steps went on. */
     int copiedMeanwhile;
+    /** Loads on a machine that has only a part of the checkpoint. */
+    int partialLoads;
     /** Roots that were added up before they left their machine. */
     int sums;
 

@@ -152,6 +152,7 @@ class StepProtocolSimulationTest {
         long earlySums = 0;
         long copiedMeanwhile = 0;
         long movedBuckets = 0;
+        long partialLoads = 0;
         long stops = 0;
         long madeUp = 0;
         long suspends = 0;
@@ -171,6 +172,7 @@ class StepProtocolSimulationTest {
             earlySums += world.earlySums;
             copiedMeanwhile += world.copiedMeanwhile;
             movedBuckets += world.copies.moved;
+            partialLoads += world.partialLoads;
             stops += world.stops;
             suspends += world.suspends;
             notFinite += world.endedAsNotFinite ? 1 : 0;
@@ -193,6 +195,7 @@ class StepProtocolSimulationTest {
             assertThat(movedBuckets)
                     .as("copies freed after their bucket had moved")
                     .isGreaterThan(SCHEDULES / 2);
+            assertThat(partialLoads).as("loads of a part of a checkpoint").isGreaterThan(SCHEDULES / 50);
             assertThat(madeUp).as("validations that a stop cut short, made up").isPositive();
             assertThat(stops).as("stops with a checkpoint, resumed").isPositive();
             assertThat(suspends)

@@ -3,9 +3,11 @@ package org.steelworks.gpu.reduce;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.bucket.BucketPlan;
@@ -133,6 +135,14 @@ public final class RootMemory {
     public synchronized ByteBuffer arriving(int bucket, LeafTree.Node node) {
         remote.remove(new Place(bucket, node));
         return inbox(bucket, node);
+    }
+
+    /** Gives up the memory for arriving roots of buckets that this member no longer adds up, and returns it. */
+    public synchronized List<ByteBuffer> retainInbox(IntPredicate addsUp) {
+        List<Place> unused = inbox.keySet().stream()
+                .filter(place -> !addsUp.test(place.bucket))
+                .toList();
+        return unused.stream().map(inbox::remove).toList();
     }
 
     /** The bytes of an arrived root. */

@@ -394,6 +394,11 @@ public final class RunDevice implements AutoCloseable {
         return digests;
     }
 
+    /** Peers may replace compute weights in host memory: a GPU copies them again before it next uses them. */
+    public void invalidateWeights() {
+        weights.stale();
+    }
+
     /** Fills a bucket from a base: its whole state, or its compute weights alone. */
     public void load(Base base, int bucket, boolean state) throws IOException {
         weights.stale();

@@ -282,6 +282,11 @@ final class DeviceTasks {
                 digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
     }
 
+    /** A member may reach a new base without any load or update of its own. */
+    void invalidateWeights() {
+        onDevice(Activity.LOADING, "invalidate weights", Executors.callable(work::invalidateWeights), done -> {});
+    }
+
     /** Returns memory to the system. That can take a second, which is too long for the agent thread. */
     void release(List<ByteBuffer> unused) {
         if (!unused.isEmpty()) {

@@ -115,6 +115,7 @@ final class StepEngine implements StepPort {
         Generation generation = plan.generation();
         if (generation.number() > machine.generation()) {
             cancelCompute();
+            tasks.invalidateWeights();
             ExchangePlan exchange = new ExchangePlan(generation, tree);
             peers.enter(generation, exchange, endpoints, feed);
             links.enter(feed, nowNs);
@@ -229,6 +230,12 @@ final class StepEngine implements StepPort {
             work.pins().replacing(b);
         }
         tasks.release(work.memory().retain(held));
+        Generation generation = machine.plan().generation();
+        ExchangePlan exchange = new ExchangePlan(generation, tree);
+        int me = machine.index();
+        tasks.release(work.roots()
+                .retainInbox(b ->
+                        generation.primary(b) == me || !exchange.sums(me, b).isEmpty()));
     }
 
     @Override

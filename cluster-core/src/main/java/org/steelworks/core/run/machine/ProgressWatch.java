@@ -241,7 +241,11 @@ final class ProgressWatch {
         List<Member> late = generations.notReady();
         if (standstill.formingFailed(late.size() == generations.size())) {
             Reason why = ReasonCode.NEVER_READY.of(Liveness.seconds(standstill.quietNs()));
-            late.forEach(member -> workers.expel(member, why));
+            // members whose node cannot fetch its files never enter the generation, and the others wait for their
+            // weights
+            List<Member> outside =
+                    late.stream().filter(member -> !beats.containsKey(member)).toList();
+            (outside.isEmpty() ? late : outside).forEach(member -> workers.expel(member, why));
         }
         return Optional.of(
                 ReasonCode.NOT_READY.of(late.stream().map(Member::worker).toList()));

@@ -297,6 +297,22 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    void shouldLeaveOutAWorkerThatNeverEntersAndNotThoseThatWaitForIt() {
+        members.addAll(List.of(member(0, 1), member(1, 1)));
+        members.forEach(member -> machine.onRegistered(member, 0, nowNs));
+
+        for (int attempt = 0; attempt < 3; attempt++) {
+            plan();
+            pass(1000, member -> {
+                machine.onNotice(members.get(1), new StepNotice.Heartbeat(0, Progress.NONE, -1, List.of()), nowNs);
+                return member.equals(members.get(0)) ? Progress.NONE : null;
+            });
+        }
+
+        assertThat(effects.said).filteredOn(said -> said.startsWith("expel")).containsExactly("expel 1");
+    }
+
+    @Test
     @Faults({18, 28})
     void shouldLeaveOutWhoDoesNotAnswerStopButNotWhenItWasItselfHeldUp() {
         run(member(0, 1), member(1, 1));

@@ -35,8 +35,9 @@ public final class CopyProtocol {
      */
     public record ListFiles(Place place, String folder, ActorRef<Listed> replyTo) implements ToHost {}
 
-    /** Send a file. */
-    public record Read(Place place, String file, ActorRef<Content> replyTo) implements ToHost {}
+    /** Send {@code length} bytes of a file from {@code offset} on, or as many as it has. */
+    public record Read(Place place, String file, long offset, long length, ActorRef<Content> replyTo)
+            implements ToHost {}
 
     /**
      * Keep a file as a member's part of a checkpoint that is being written.
@@ -50,7 +51,7 @@ public final class CopyProtocol {
     public record Listed(List<String> files, String failure) implements Message {}
 
     /**
-     * A file's bytes.
+     * The requested bytes of a file.
      *
      * @param content null where it cannot be read
      * @param failure why, or empty

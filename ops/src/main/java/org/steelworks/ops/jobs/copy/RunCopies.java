@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +21,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.stream.ActorAttributes;
+import org.apache.pekko.stream.IOResult;
 import org.apache.pekko.stream.javadsl.FileIO;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.StreamRefs;
 import org.apache.pekko.util.ByteString;
+import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.CheckpointFacts;
+import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.format.ManifestText;
+import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
@@ -41,7 +50,7 @@ import org.steelworks.ops.jobs.copy.CopyProtocol.Stored;
 import org.steelworks.ops.jobs.copy.CopyProtocol.ToHost;
 
 /**
- * What the workers of this node have of runs that another machine coordinates: the files that a generation starts from, copied
+ * What the workers of this node have of runs that another machine coordinates: the starting model and the buckets that they hold, copied
  * once for all workers, and the parts of checkpoints that they write, which go where the run's are. Any thread.
  */
 public final class RunCopies {
@@ -54,6 +63,7 @@ public final class RunCopies {
     private final ActorSystem<?> system;
     private final Path dir;
     private final Map<Path, CompletionStage<Done>> underWay = new ConcurrentHashMap<>();
+    private final Map<Path, PartialCheckpoint> partial = new ConcurrentHashMap<>();
     private final AtomicLong fetched = new AtomicLong();
     /** Workers of this node that serve a run; with the last one its copies go. */
     private final Map<RunId, Set<WorkerId>> users = new HashMap<>();
@@ -96,6 +106,7 @@ public final class RunCopies {
         Set<WorkerId> left = users.getOrDefault(run, new HashSet<>());
         if (left.remove(worker) && left.isEmpty()) {
             users.remove(run);
+            partial.keySet().removeIf(folder -> folder.startsWith(checkpoints(run)));
             try {
                 Disk.delete(dir.resolve(run.value()));
             } catch (IOException e) {
@@ -104,9 +115,9 @@ public final class RunCopies {
         }
     }
 
-    /** Whether all files are here that a generation may start from. */
-    public boolean has(RunSetup setup, Base base) {
-        return hasBase(setup, base) && (!needsStart(setup) || hasBase(setup, Base.initial()));
+    /** Whether this node has all that its workers read to enter a generation. */
+    public boolean has(RunSetup setup, GenerationPlan plan) {
+        return !lacksStart(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
     }
 
     /** Whether workers need the model that the run began with, wherever they go on from: its weights, or the tokenizer beside them. */
@@ -115,29 +126,40 @@ public final class RunCopies {
                 || (setup.objective() != null && setup.objective().grpo() != null);
     }
 
-    private boolean hasBase(RunSetup setup, Base base) {
-        return switch (base.source()) {
-            case MEMBERS -> true;
-            case CHECKPOINT -> Files.isDirectory(checkpoints(setup.run()).resolve(base.checkpoint()));
-            case INITIAL -> setup.init().isEmpty() || Files.isDirectory(init(setup.run()));
-        };
+    private boolean lacksStart(RunSetup setup, Base base) {
+        return (base.source() == Base.Source.INITIAL || needsStart(setup))
+                && !setup.init().isEmpty()
+                && !Files.isDirectory(init(setup.run()));
     }
 
-    /** Copies what is missing, one folder at a time; whoever asks while that goes on waits for the same copy. */
-    public CompletionStage<Done> fetch(RunSetup setup, Base base) {
-        CompletionStage<Done> own =
-                hasBase(setup, base) ? CompletableFuture.completedFuture(Done.getInstance()) : fetchBase(setup, base);
-        return needsStart(setup) && base.source() != Base.Source.INITIAL && !hasBase(setup, Base.initial())
-                ? own.thenCombine(fetchBase(setup, Base.initial()), (one, other) -> one)
-                : own;
+    private boolean lacksBuckets(RunId run, GenerationPlan plan) {
+        if (plan.base().source() != Base.Source.CHECKPOINT) {
+            return false;
+        }
+        PartialCheckpoint copy =
+                partial.get(checkpoints(run).resolve(plan.base().checkpoint()));
+        return copy == null || !copy.isCompleteFor(plan.generation().number());
     }
 
-    private CompletionStage<Done> fetchBase(RunSetup setup, Base base) {
-        boolean initial = base.source() == Base.Source.INITIAL;
-        Path to = initial ? init(setup.run()) : checkpoints(setup.run()).resolve(base.checkpoint());
-        return underWay.computeIfAbsent(to, folder -> fetch(
-                        setup.run(), initial ? Place.INIT : Place.CHECKPOINTS, initial ? "" : base.checkpoint(), folder)
-                .whenComplete((done, failure) -> forget(folder)));
+    /**
+     * Copies what is missing. Whoever asks meanwhile waits for the copy under way, which may be for an older plan: check {@link #has} again.
+     *
+     * @param node the name of this node
+     */
+    public CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan, String node) {
+        RunId run = setup.run();
+        CompletionStage<Done> nothing = CompletableFuture.completedFuture(Done.getInstance());
+        CompletionStage<Done> start =
+                lacksStart(setup, plan.base()) ? once(init(run), to -> fetchStart(run, to)) : nothing;
+        CompletionStage<Done> buckets = lacksBuckets(run, plan)
+                ? once(checkpoints(run).resolve(plan.base().checkpoint()), to -> fetchBuckets(run, plan, node, to))
+                : nothing;
+        return start.thenCombine(buckets, (one, other) -> one);
+    }
+
+    private CompletionStage<Done> once(Path to, Function<Path, CompletionStage<Done>> copy) {
+        return underWay.computeIfAbsent(
+                to, folder -> copy.apply(folder).whenComplete((done, failure) -> forget(folder)));
     }
 
     /** Later, so that a copy that ends at once does not end within its own beginning. */
@@ -145,13 +167,15 @@ public final class RunCopies {
         system.executionContext().execute(() -> underWay.remove(folder));
     }
 
-    private CompletionStage<Done> fetch(RunId run, Place place, String folder, Path to) {
+    private CompletionStage<Done> fetchStart(RunId run, Path to) {
         Path unfinished = to.resolveSibling(to.getFileName() + ".tmp");
-        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(place, folder, reply))
+        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(Place.INIT, "", reply))
                 .thenCompose(listed -> {
                     require(listed.failure());
                     make(unfinished);
-                    return files(host, place, folder, listed.files().iterator(), unfinished);
+                    return Source.from(listed.files())
+                            .mapAsync(1, name -> fetchFile(host, name, unfinished))
+                            .run(system);
                 })
                 .thenApply(done -> {
                     move(unfinished, to);
@@ -159,36 +183,64 @@ public final class RunCopies {
                 }));
     }
 
-    private CompletionStage<Done> files(
-            ActorRef<ToHost> host, Place place, String folder, Iterator<String> names, Path to) {
-        if (!names.hasNext()) {
-            return CompletableFuture.completedFuture(Done.getInstance());
-        }
-        String name = names.next();
-        return this.<Content>ask(host, reply -> new Read(place, folder.isEmpty() ? name : folder + "/" + name, reply))
-                .thenCompose(content -> {
-                    require(content.failure());
-                    return content.content()
-                            .getSource()
-                            .idleTimeout(STALL)
-                            .map(this::counted)
-                            .runWith(FileIO.toPath(to.resolve(name)), system)
-                            .thenAccept(written -> {
-                                if (written.count() != content.bytes()) {
-                                    throw failure(name + ": " + written.count() + " of " + content.bytes()
-                                            + " bytes arrived");
-                                }
-                            });
-                })
-                .thenCompose(written -> files(host, place, folder, names, to));
+    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, String name, Path to) {
+        return this.<Content>ask(host, reply -> new Read(Place.INIT, name, 0, Long.MAX_VALUE, reply))
+                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(to.resolve(name))));
     }
 
-    private ByteString counted(ByteString piece) {
-        fetched.incrementAndGet();
-        return piece;
+    private CompletionStage<Done> fetchBuckets(RunId run, GenerationPlan plan, String node, Path to) {
+        PartialCheckpoint copy = partial.computeIfAbsent(to, PartialCheckpoint::new);
+        String folder = plan.base().checkpoint();
+        return host(run)
+                .thenCompose(host -> Source.completionStage(fetchManifest(host, folder))
+                        .mapConcat(manifest -> copy.prepare(
+                                manifest.toArray(), plan.generation().heldOn(node)))
+                        .mapAsync(
+                                1, entry -> fetchBucket(host, folder, entry, to).thenApply(done -> entry))
+                        .async(ActorAttributes.IODispatcher().dispatcher())
+                        .runForeach(copy::arrived, system))
+                .thenApply(done -> {
+                    copy.completeFor(plan.generation().number());
+                    return done;
+                });
     }
 
-    /** Pieces of files that this node has fetched so far. */
+    private CompletionStage<ByteString> fetchManifest(ActorRef<ToHost> host, String folder) {
+        String name = folder + "/" + Manifest.FILE;
+        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, 0, ManifestText.MAX_BYTES, reply))
+                .thenCompose(
+                        content -> bytes(content).runFold(ByteString.emptyByteString(), ByteString::concat, system));
+    }
+
+    /** A bucket's weights and moments are adjacent in their file. */
+    private CompletionStage<Done> fetchBucket(ActorRef<ToHost> host, String folder, BucketEntry entry, Path to) {
+        String name = folder + "/" + entry.file();
+        long offset = entry.position(StatePart.WEIGHTS);
+        long length = StatePart.values().length * entry.partBytes();
+        var inPlace = FileIO.toPath(to.resolve(entry.file()), Set.of(StandardOpenOption.WRITE), offset);
+        return this.<Content>ask(host, reply -> new Read(Place.CHECKPOINTS, name, offset, length, reply))
+                .thenCompose(content -> write(name, content, length, inPlace));
+    }
+
+    private CompletionStage<Done> write(
+            String name, Content content, long expected, Sink<ByteString, CompletionStage<IOResult>> file) {
+        return bytes(content).runWith(file, system).thenApply(written -> {
+            if (written.count() != expected) {
+                throw failure(name + ": " + written.count() + " of " + expected + " bytes arrived");
+            }
+            return Done.getInstance();
+        });
+    }
+
+    private Source<ByteString, ?> bytes(Content content) {
+        require(content.failure());
+        return content.content().getSource().idleTimeout(STALL).map(piece -> {
+            fetched.addAndGet(piece.size());
+            return piece;
+        });
+    }
+
+    /** Bytes that this node has fetched so far. */
     public long fetched() {
         return fetched.get();
     }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -13,9 +14,12 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.IOResult;
 import org.apache.pekko.stream.javadsl.FileIO;
+import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.stream.javadsl.StreamRefs;
+import org.apache.pekko.util.ByteString;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.io.Futures;
@@ -94,15 +98,27 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     private Content content(Read asked) {
         try {
             Path file = resolve(asked.place(), asked.file());
-            long bytes = Files.size(file);
+            long bytes = Math.max(0, Math.min(asked.length(), Files.size(file) - asked.offset()));
             return new Content(
                     bytes,
-                    FileIO.fromPath(file, CHUNK_BYTES)
+                    range(file, asked.offset(), bytes)
                             .runWith(StreamRefs.sourceRef(), getContext().getSystem()),
                     "");
         } catch (IOException e) {
             return new Content(0, null, Futures.message(e));
         }
+    }
+
+    private static Source<ByteString, ?> range(Path file, long offset, long bytes) {
+        return FileIO.fromPath(file, CHUNK_BYTES, offset)
+                .statefulMap(
+                        () -> bytes,
+                        (Long left, ByteString chunk) -> {
+                            ByteString part = chunk.take((int) Math.min(left, chunk.size()));
+                            return Pair.create(left - part.size(), part);
+                        },
+                        left -> Optional.<ByteString>empty())
+                .takeWhile(ByteString::nonEmpty);
     }
 
     private void store(Store asked) {

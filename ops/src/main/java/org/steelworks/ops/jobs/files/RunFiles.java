@@ -28,6 +28,7 @@ import org.steelworks.checkpoint.actor.CheckpointKeeper;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.catalog.CheckpointVerdicts;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.policy.FlushSchedule;
 import org.steelworks.checkpoint.policy.RecoveryRule;
@@ -90,6 +91,7 @@ public final class RunFiles implements RunPorts {
     // owned by the thread
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Gate> gates = new ArrayList<>();
+    private final CheckpointVerdicts verdicts = new CheckpointVerdicts();
     private final CopyGate gate;
     private RecordFiles files;
     /** What was told before the files were open. */
@@ -214,7 +216,7 @@ public final class RunFiles implements RunPorts {
             CheckpointCatalog.Listing listing = listings.get(i);
             boolean ours = listing.complete()
                     && listing.checkpoint().manifest().facts().recipeDigest().equals(folder.recipeDigest());
-            if (ours && CheckpointCatalog.fault(listing.checkpoint()) == null) {
+            if (ours && verdicts.fault(listing.checkpoint()) == null) {
                 return listing.checkpoint().manifest().facts();
             }
         }
@@ -289,6 +291,8 @@ public final class RunFiles implements RunPorts {
     }
 
     private void add(List<StableStep> steps) throws IOException {
+        // after a failover, training may continue without a search for a base
+        verdicts.forget();
         for (StableStep step : steps) {
             files.add(new RecordFiles.Waiting(step, workers, generation, peakFlops));
         }
@@ -418,7 +422,8 @@ public final class RunFiles implements RunPorts {
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         return submit(() -> {
             CheckpointCatalog.Recovery recovery =
-                    catalog.recover(RecoveryRule.Wanted.of(folder.recipeDigest(), chapter));
+                    catalog.recover(RecoveryRule.Wanted.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, verdicts);
+            verdicts.forget();
             CheckpointFolder checkpoint = recovery.checkpoint();
             if (checkpoint == null) {
                 return new FoundBase(recovery.lost() ? null : Base.initial(), recovery.reason());

@@ -4,7 +4,6 @@ import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
-import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -170,12 +169,11 @@ final class SlotRun {
         if (!(message instanceof WorkerProtocol.Enter enter) || !claim.isFromElsewhere()) {
             return true;
         }
-        Base base = enter.plan().base();
-        if (copies.has(claim.setup(), base)) {
+        if (copies.has(claim.setup(), enter.plan())) {
             return true;
         }
         if (!transfers.isFetching()) {
-            context.pipeToSelf(transfers.fetch(claim.setup(), base), (done, failure) -> new Fetched(failure));
+            context.pipeToSelf(transfers.fetch(claim.setup(), enter.plan()), (done, failure) -> new Fetched(failure));
         }
         return false;
     }

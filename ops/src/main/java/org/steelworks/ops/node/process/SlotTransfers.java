@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.progress.Progress;
@@ -40,9 +40,9 @@ final class SlotTransfers {
     }
 
     /** Call {@link #fetched} when the result completes. */
-    CompletionStage<Done> fetch(RunSetup setup, Base base) {
+    CompletionStage<Done> fetch(RunSetup setup, GenerationPlan plan) {
         fetching = true;
-        return copies.fetch(setup, base);
+        return copies.fetch(setup, plan, worker.node());
     }
 
     /** @param failure null after a success */

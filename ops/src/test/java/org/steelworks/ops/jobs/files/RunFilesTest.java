@@ -53,6 +53,7 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
@@ -518,6 +519,25 @@ class RunFilesTest {
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
                 .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second, false));
+    }
+
+    /** The damage shows whether the checkpoint was read again. */
+    @Test
+    void shouldVerifyACheckpointOncePerResume() throws Exception {
+        RunFiles before = open(1);
+        get(before.record(List.of(step(1), step(2))));
+        publish(before, 2);
+        get(before.close());
+        RunFiles files = files(1, FlushSchedule.DEFAULT);
+        get(files.open());
+        Path part = Disk.list(folder.resolve("D/checkpoints/step-00000002"), file -> file.toString()
+                        .endsWith(".safetensors"))
+                .get(0);
+        Files.write(part, new byte[(int) Files.size(part)]);
+
+        assertThat(get(files.findBase(Chapter.first(FINGERPRINT))).base().step())
+                .isEqualTo(2);
+        assertThat(get(files.findBase(Chapter.first(FINGERPRINT))).base()).isEqualTo(Base.initial());
     }
 
     @Test
