@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.admin.join.Authority;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
@@ -181,6 +182,8 @@ public final class LabCluster implements AutoCloseable {
         // a node makes its token that of its machine's user
         process.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(machine).resolve("config").toString());
+        process.environment()
+                .put(S3Cache.VARIABLE, lab.folder(machine).resolve("s3").toString());
         return ChildProcess.start(lab.on(machine, process)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(machine).toFile())));

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.s3.S3Cache;
 
 /** A cluster of {@code steel node} processes on loopback, ended with the test. Only processes of its own are signalled. */
 final class NodeProcesses implements AutoCloseable {
@@ -22,7 +23,14 @@ final class NodeProcesses implements AutoCloseable {
     private final int httpPort;
     private final Map<String, Process> processes = new LinkedHashMap<>();
 
+    private final Map<String, String> environment;
+
     NodeProcesses(Path folder) throws IOException {
+        this(folder, Map.of());
+    }
+
+    NodeProcesses(Path folder, Map<String, String> environment) throws IOException {
+        this.environment = environment;
         this.folder = Files.createDirectories(folder);
         this.joinPort = FreePort.find();
         int other = FreePort.find();
@@ -59,15 +67,20 @@ final class NodeProcesses implements AutoCloseable {
                         "  data.threads = 1",
                         String.join("\n", settings),
                         "}"));
-        Process old = processes.put(
-                name,
-                SteelProcess.start(
-                        log(name),
-                        List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m"),
-                        List.of("node", "--config", file)));
+        ProcessBuilder node = SteelProcess.builder(
+                List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m"), List.of("node", "--config", file));
+        node.environment().putAll(environment);
+        node.environment().put(S3Cache.VARIABLE, s3Cache(name).root().toString());
+        node.redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log(name).toFile()));
+        Process old = processes.put(name, node.start());
         if (old != null && old.isAlive()) {
             throw new IllegalStateException(name + " ran already");
         }
+    }
+
+    S3Cache s3Cache(String name) {
+        return new S3Cache(folder.resolve(name + "-s3"));
     }
 
     private Path log(String name) {

@@ -38,7 +38,12 @@ import picocli.CommandLine.Spec;
         description = "Benchmark training, inference and data processing. --baseline compares with PyTorch and"
                 + " other Python tools.",
         mixinStandardHelpOptions = true,
-        subcommands = {BenchDataCommands.Prepare.class, BenchDataCommands.Tokenize.class, BenchDataCommands.Pack.class},
+        subcommands = {
+            BenchDataCommands.Prepare.class,
+            BenchDataCommands.Tokenize.class,
+            BenchDataCommands.Pack.class,
+            BenchS3Command.class
+        },
         footer = {
             "",
             "A ratio is the Steelworks figure divided by the baseline figure of the same pair of runs."

@@ -22,6 +22,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
 import org.steelworks.ops.cli.console.ReplayProgress;
+import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.NewChapter;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
@@ -94,6 +95,7 @@ public final class LocalTraining {
      * @throws DeviceMissingException when this machine has no device as the recipe wants
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+        S3Arguments.fetchForRun(command, recipe.spec(), folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);
         }

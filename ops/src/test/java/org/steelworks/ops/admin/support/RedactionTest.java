@@ -18,6 +18,11 @@ class RedactionTest {
                 "jdbc:postgresql://steel:%s@10.0.0.9/steel",
                 "password = \"%s\"",
                 "{\"api_key\":\"%s\",\"a\":1}",
+                "AWS_SECRET_ACCESS_KEY=%s",
+                "aws_access_key_id = %s",
+                "AWS_SESSION_TOKEN=%s",
+                "-Daws.secretAccessKey=%s",
+                "SignedHeaders=host, Signature=%s",
                 "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\nmore"
             })
     void noTextKeepsOne(String text) {
