@@ -31,6 +31,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} puts {{ $value | humanizePercentage }} of its time into steps that count"
           description: "Faults, joiners or waits take more than a fifth of the run's time; its page has the timeline."
+      - alert: SteelworksWaitsForData
+        expr: rate(steel_train_data_wait_seconds_total[10m]) > 0.05
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} waits for data {{ $value | humanizePercentage }} of the time"
+          description: "Check the disk and the network of the node that feeds the run."
       - alert: SteelworksCheckpointOld
         expr: max by (job) (steel_checkpoint_age_seconds) > 6 * 3600
         for: 10m

@@ -127,6 +127,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 StepNotice.WithoutTcp.class,
                 Arithmetic.class,
                 LoraSpec.class,
-                TrainSpec.ReduceDtype.class);
+                TrainSpec.ReduceDtype.class,
+                StepNotice.Waited.class);
     }
 }

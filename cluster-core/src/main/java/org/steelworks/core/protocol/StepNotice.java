@@ -80,6 +80,9 @@ public sealed interface StepNotice extends WireMessage {
      */
     record Computed(long generation, long step, long leavesNs) implements StepNotice {}
 
+    /** It could have begun a step this much earlier if it had had the data. Only metrics depend on it, so it is sent once. */
+    record Waited(long generation, long step, long waitNs) implements StepNotice {}
+
     /**
      * It cannot reach a peer over TCP, and sends gradients over UDP instead. Sent once per generation and peer.
      *

@@ -191,6 +191,12 @@ public enum ReasonCode {
 
     // The node that feeds a run
     FEED_STAYS("{0} feeds the run"),
+    FEED_HASHING("{0} is hashing new or changed shards in {1}: {2} of {3} MiB"),
+    SHARD_DAMAGED("the shard {0} on {1} was damaged without a change of its size or times: check the disk, restore the "
+            + "file with sha256 {2}, and resume"),
+    RESUMES_BEFORE("the run will continue from its newest checkpoint before step {0}"),
+    SHARD_DOUBT("steps after step {0} may have read the damaged shard {1}"),
+    DATA_WAIT("workers waited for data for {0} % of the last {1} steps"),
     FEED_OPENING("the run waits until {0} has read its shards"),
     FEED_AWAITS_NODES("the run waits for data nodes to join"),
     FEED_AWAITS_SHARDS("the run waits for a data node: {0}"),

@@ -12,7 +12,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.Doubt;
 
 /**
- * The chapter that a run is in, and the change to the next one: after replicas have differed, or when only workers with another
+ * The chapter that a run is in, and the change to the next one: after replicas have differed or a shard was damaged, or when only workers with another
  * fingerprint are left. Owned by the coordinator's thread.
  */
 final class Chapters {
@@ -26,6 +26,9 @@ final class Chapters {
 
     private Chapter chapter;
     private boolean turning;
+
+    /** A rollback that the folder demands and that has not begun, or null. */
+    private Doubt inherited;
 
     Chapters(
             RunAssignment assignment,
@@ -41,6 +44,25 @@ final class Chapters {
         this.strangers = new Strangers(assignment);
         this.chapter = ofFolder(journalled, found.chapter());
         this.resumed = chapter.fingerprint() != null || found.recorded() > 0;
+        this.inherited = found.doubt();
+        if (chapter.fingerprint() != null) {
+            rollBackInherited(chapter.fingerprint());
+        }
+    }
+
+    /**
+     * Starts the rollback that the folder demands, and returns whether there is one. No worker has been admitted yet.
+     *
+     * @param fingerprint the chapter's, or that of the first worker if no checkpoint is left to say it
+     */
+    boolean rollBackInherited(Fingerprint fingerprint) {
+        if (inherited == null) {
+            return false;
+        }
+        chapter = new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs());
+        rollBack(inherited);
+        inherited = null;
+        return true;
     }
 
     /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */

@@ -44,7 +44,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private static final Duration TICK = Duration.ofMillis(20);
     private static final String NAME_PREFIX = "run-";
 
-    /** Messages; outsiders send {@link Asked}, {@link DataWait}, {@link FeedMoved} and {@link GetStatus}. */
+    /** Messages; outsiders send {@link Asked}, {@link DataWait}, {@link FeedMoved}, {@link ShardDamaged} and {@link GetStatus}. */
     public sealed interface Command {}
 
     /** What the job scheduler asks. */
@@ -58,6 +58,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     /** Blocks come from elsewhere now; {@code reason} says from where and why. */
     public record FeedMoved(Reason reason) implements Command {}
+
+    /** A damaged shard is recorded in the run's files. */
+    public record ShardDamaged(Reason reason) implements Command {}
 
     private record Begin() implements Command {}
 
@@ -192,6 +195,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                         (state, begun) -> after(() -> life.onChapter(begun.chapter(), begun.reason())))
                 .onCommand(BaseFound.class, (state, base) -> after(() -> life.onBaseFound(base.found())))
                 .onCommand(FeedFailed.class, (state, failed) -> after(() -> life.onFeedFailed(failed.reason())))
+                .onCommand(ShardDamaged.class, (state, damaged) -> after(() -> life.onShardDamaged(damaged.reason())))
                 .onCommand(FilesWait.class, (state, files) -> after(() -> life.onFilesWait(files.reason())))
                 .onCommand(CheckpointStored.class, (state, done) -> after(() -> life.onStored(done.step())))
                 .onCommand(CheckpointPublished.class, (state, done) -> after(() -> life.onPublished(done.step())))

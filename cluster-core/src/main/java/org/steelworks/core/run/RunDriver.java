@@ -16,6 +16,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -48,6 +49,7 @@ final class RunDriver implements CoordinatorPort {
     private final CoordinatorMachine machine;
     private final SlotTable slots = new SlotTable();
     private final List<Step> steps = new ArrayList<>();
+    private final DataWaits waits = new DataWaits(this::event);
     private final long startNs;
     private final Chapters chapters;
     private final WorkerRoster roster;
@@ -61,6 +63,7 @@ final class RunDriver implements CoordinatorPort {
     private boolean stopWaits;
     private boolean suspends;
     private long withoutWorkersNs = -1;
+    private Reason damage = Reason.NONE;
     private Reason filesWait = Reason.NONE;
     private Reason waitingTold = Reason.NONE;
     private RunUpdate result;
@@ -147,6 +150,7 @@ final class RunDriver implements CoordinatorPort {
                 || machine.phase() == CoordinatorMachine.Phase.RUNNING;
         if (plan != null && inForce && servedNumber != plan.generation().number()) {
             servedNumber = plan.generation().number();
+            waits.generation(servedNumber);
             ports.generation(plan, chapters.current().fingerprint(), slots.peakFlops());
             ActorRef<RunCoordinator.Command> self = context.getSelf();
             feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
@@ -231,7 +235,11 @@ final class RunDriver implements CoordinatorPort {
 
     private void onHeard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
-            roster.onOffered(slot, offered, durable > 0);
+            if (chapters.rollBackInherited(offered.fingerprint())) {
+                roster.letGo(slot, "the run rolls back first");
+            } else {
+                roster.onOffered(slot, offered, durable > 0);
+            }
         } else if (message instanceof WorkerProtocol.Refused refused
                 && refused.run().equals(run)) {
             roster.refuse(slot, refused.member(), refused.reason());
@@ -245,6 +253,9 @@ final class RunDriver implements CoordinatorPort {
             machine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
         } else if (message instanceof WorkerProtocol.Notified notice
                 && notice.run().equals(run)) {
+            if (notice.notice() instanceof StepNotice.Waited waited) {
+                waits.waited(waited.generation(), waited.step(), waited.waitNs());
+            }
             machine.onNotice(notice.member(), notice.notice(), nowNs());
             if (machine.doubt() != null && mayTurn()) {
                 chapters.rollBack(machine.doubt());
@@ -356,6 +367,14 @@ final class RunDriver implements CoordinatorPort {
     void onFeedFailed(String reason) {
         if (result == null) {
             machine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
+        }
+    }
+
+    /** The run fails, even at its last step. It saves first, because it may not have read the shard. The files decide that. */
+    void onShardDamaged(Reason why) {
+        if (result == null) {
+            damage = why;
+            machine.onFailure(why, nowNs());
         }
     }
 
@@ -553,7 +572,7 @@ final class RunDriver implements CoordinatorPort {
     public void record(List<StableStep> steps) {
         handedOver = Math.max(handedOver, steps.get(steps.size() - 1).step());
         context.pipeToSelf(
-                ports.record(steps),
+                ports.record(steps.stream().map(waits::record).toList()),
                 (outcome, failure) -> failure == null
                         ? new RunCoordinator.Recorded(outcome)
                         : new RunCoordinator.FilesFailed("recording steps", failure));
@@ -574,6 +593,10 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void ended(long step, boolean completed) {
+        if (!damage.isEmpty()) {
+            giveUp(damage);
+            return;
+        }
         end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), Reason.NONE);
     }
 

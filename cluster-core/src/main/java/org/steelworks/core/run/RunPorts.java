@@ -14,6 +14,7 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
 /**
@@ -31,6 +32,7 @@ public interface RunPorts {
      * @param dataWait whether there are others that have no place yet
      * @param chapter that the run is in, as its folder has it; the fingerprint is null where the folder does not say it
      * @param validationMissing whether the last recorded step still lacks its validation
+     * @param doubt why the run must roll back before it uses any state, or null
      */
     record History(
             long recorded,
@@ -38,7 +40,8 @@ public interface RunPorts {
             DataPlace data,
             boolean dataWait,
             Chapter chapter,
-            boolean validationMissing) {}
+            boolean validationMissing,
+            Doubt doubt) {}
 
     /**
      * What changes of the data do from their place on, a sentence for the events; empty where there was none of the kind.

@@ -43,8 +43,12 @@ final class StepReports {
         leavesNs = Long.MAX_VALUE;
     }
 
-    /** Reports the speed of this member every few steps. */
+    /** Reports the speed of this member every few steps, and any wait for data. */
     void computed(long durationNs) {
+        // the wait of member 0 travels with its stable steps
+        if (seat.index() != 0 && seat.current().blocksWaitNs > 0) {
+            port.report(new StepNotice.Waited(seat.generation(), seat.current().step, seat.current().blocksWaitNs));
+        }
         leavesNs = Math.min(leavesNs, durationNs);
         if (seat.members() > 1 && seat.current().step % SPEED_SAID_EVERY == 0) {
             port.report(new StepNotice.Computed(seat.generation(), seat.current().step, leavesNs));

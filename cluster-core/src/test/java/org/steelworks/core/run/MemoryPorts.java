@@ -20,6 +20,7 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 
 /** A run's files in memory, outliving coordinators: what is handed in is durable, unless it is held back. */
@@ -33,6 +34,7 @@ final class MemoryPorts implements RunPorts {
         final List<Runnable> held = new ArrayList<>();
         DataPlace place = DataPlace.NONE;
         Chapter chapter = Chapter.first(null);
+        Doubt doubt;
         boolean dataWait;
         DataEffect effect = new DataEffect("blocks more", "");
         boolean hold;
@@ -73,7 +75,8 @@ final class MemoryPorts implements RunPorts {
                     disk.place,
                     disk.dataWait,
                     disk.chapter,
-                    false));
+                    false,
+                    disk.doubt));
         }
     }
 

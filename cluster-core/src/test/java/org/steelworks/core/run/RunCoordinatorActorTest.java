@@ -42,6 +42,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.machine.CoordinatorMachine;
+import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -573,6 +574,38 @@ class RunCoordinatorActorTest {
         await().atMost(DEADLINE).until(() -> status().members().size() == 2);
         advance(LAST);
         assertThat(end()).isEqualTo(new RunUpdate.Finished(LAST));
+    }
+
+    @Test
+    void shouldDiscardTheStateOfLiveWorkersWhenItTakesOverAfterShardDamage() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+        kit.stop(coordinator, DEADLINE);
+        synchronized (disk) {
+            disk.checkpoints.add(3L);
+            disk.doubt = new Doubt(3, Reason.plain("a.bin is damaged"), List.of());
+        }
+
+        launch(2, 2);
+
+        await().atMost(DEADLINE).until(() -> read(() -> disk.generations.size()) > 1);
+        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 3, FINGERPRINT, "a.bin is damaged"));
+        assertThat(read(() -> disk.generations.get(1)).base()).isEqualTo(Base.checkpoint(3, 3, "step-3"));
+    }
+
+    @Test
+    void shouldRollBackAfterShardDamageWhenNothingSaysItsFingerprint() {
+        synchronized (disk) {
+            disk.doubt = new Doubt(0, Reason.plain("a.bin is damaged"), List.of());
+        }
+        launch(1, 1);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, "a.bin is damaged"));
     }
 
     @Test

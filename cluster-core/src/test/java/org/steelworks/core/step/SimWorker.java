@@ -970,7 +970,7 @@ final class SimWorker implements StepPort {
     @Override
     public void report(StepNotice notice) {
         Member life = member;
-        if (notice instanceof StepNotice.Computed) {
+        if (notice instanceof StepNotice.Computed || notice instanceof StepNotice.Waited) {
             // changes nothing, so that it takes no chance from what does
             world.in(MS, () -> world.coordinator.notice(life, notice));
             return;

@@ -11,6 +11,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 
 /** Wire ids of what a run and its shard supervisor tell one another. */
@@ -50,6 +51,11 @@ public final class DataVocabulary implements KryoVocabulary {
                 ShardSupervisor.Ping.class,
                 ShardSupervisor.Added.class,
                 ShardSupervisor.AddFailed.class,
-                ShardSupervisor.Here.class);
+                ShardSupervisor.Here.class,
+                ShardDamage.class,
+                ShardSupervisor.Hashing.class,
+                ShardSupervisor.Check.class,
+                ShardSupervisor.Checked.class,
+                ShardSupervisor.Damaged.class);
     }
 }

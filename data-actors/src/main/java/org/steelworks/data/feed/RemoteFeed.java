@@ -34,7 +34,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
      */
     private static final int REPEAT_TO_READER = 60;
 
-    sealed interface Command permits Told, Tick, Serve, Add {}
+    sealed interface Command permits Told, Tick, Serve, Add, Check {}
 
     private record Told(ShardSupervisor.Answer answer) implements Command {}
 
@@ -45,6 +45,9 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
 
     /** Open further shards; the answer is passed on. */
     record Add(ShardRequest.Added added) implements Command {}
+
+    /** Hash a shard again; the answer is passed on. */
+    record Check(ShardSupervisor.Check order) implements Command {}
 
     /** To the one that decides. */
     sealed interface News {
@@ -65,7 +68,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
             ShardSupervisor.Opened opened)
             implements News {}
 
-    /** Its answer to {@link Add}. */
+    /** Its answer to {@link Add} or {@link Check}, or the progress of its hashing. */
     record Answered(ActorRef<Command> from, ShardSupervisor.Answer answer) implements News {}
 
     private final ActorRef<FeedHost.Command> host;
@@ -80,6 +83,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private FeedRule.Standing standing = FeedRule.Standing.ASKED;
     private ShardSupervisor.Opened opened;
     private ShardSupervisor.Serve serve;
+    private ShardSupervisor.Check check;
     private long heardNs;
     private long tickedNs;
     private int ticks;
@@ -128,6 +132,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 .onMessage(Told.class, this::onTold)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
+                .onMessage(Check.class, this::onCheck)
                 .onMessage(Add.class, this::onAdd)
                 .onSignal(Terminated.class, gone -> Behaviors.stopped())
                 .build();
@@ -150,6 +155,10 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 unanswered.remove(more.added());
             } else if (answer instanceof ShardSupervisor.AddFailed failed) {
                 unanswered.remove(failed.added());
+            } else if (answer instanceof ShardSupervisor.Checked checked
+                    && check != null
+                    && checked.number() == check.number()) {
+                check = null;
             }
             parent.tell(new Answered(getContext().getSelf(), answer));
         }
@@ -201,6 +210,7 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
                 host.tell(feed);
             }
             sendAdditions();
+            sendCheck();
         }
         if (opened != null) {
             opened.supervisor().tell(new ShardSupervisor.Ping());
@@ -220,6 +230,18 @@ final class RemoteFeed extends AbstractBehavior<RemoteFeed.Command> {
     private void sendServe() {
         if (opened != null && serve != null) {
             opened.supervisor().tell(serve);
+        }
+    }
+
+    private Behavior<Command> onCheck(Check asked) {
+        check = asked.order();
+        sendCheck();
+        return this;
+    }
+
+    private void sendCheck() {
+        if (check != null && standing == FeedRule.Standing.HAS) {
+            opened.supervisor().tell(check);
         }
     }
 

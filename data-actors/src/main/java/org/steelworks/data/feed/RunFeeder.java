@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -24,6 +25,7 @@ import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedRule;
 import org.steelworks.data.plan.FeedRule.Standing;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 
 /**
@@ -34,7 +36,7 @@ import org.steelworks.data.shard.ShardListing;
  * a run's coordinator.
  *
  * <p>The owner hears {@link Ready} once, before anything else but {@link Waits} and {@link Failed}; after {@link Moved} the
- * next generation has to name the new source. After {@link Failed} nothing follows.
+ * next generation has to name the new source. After {@link Failed} or {@link Damaged} nothing follows.
  */
 public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     /** Nodes that were there before a control node was started again have so long to be back. */
@@ -54,7 +56,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /** To the feeder. */
-    public sealed interface Command permits Serve, Offer, Keep, Hosts, Told, Gone, Tick {}
+    public sealed interface Command permits Serve, Offer, Keep, Check, Hosts, Told, Gone, Tick {}
 
     /** Have this generation fed. */
     public record Serve(ShardSupervisor.Serve order) implements Command {}
@@ -64,6 +66,17 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     /** What was offered last is of the run from now on. */
     public record Keep(ShardRequest.Added added, List<ListedShard> shards) implements Command {}
+
+    /**
+     * Hash a shard again, one at a time. There is no answer unless it is intact.
+     *
+     * @param nodes that check their copy too, if they still have it open; the node that feeds the run always does
+     */
+    public record Check(String sha256, Set<String> nodes, long bytesPerSecond, ActorRef<Intact> replyTo)
+            implements Command {}
+
+    /** The answer to {@link Check}. */
+    public record Intact(String sha256) {}
 
     private record Hosts(Set<ActorRef<FeedHost.Command>> present) implements Command {}
 
@@ -82,8 +95,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
      * @param endpoint where workers ask
      * @param own whether that is the coordinator's own node
      * @param reason why from there, a sentence
+     * @param repaired damage that the node has found in the shards in the past
      */
-    public record Source(Endpoint endpoint, boolean own, Reason reason) {}
+    public record Source(Endpoint endpoint, boolean own, Reason reason, String node, List<ShardDamage> repaired) {}
 
     /** The run can begin, or go on, with these shards. */
     public record Ready(ShardListing listing, Source source) implements Report {}
@@ -96,6 +110,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
     /** Nobody can feed the run, and that will not change by itself. */
     public record Failed(String reason) implements Report {}
+
+    /** A node may have sent wrong blocks. No other node takes over, because the run must roll back. */
+    public record Damaged(String node, ShardDamage damage) implements Report {}
 
     /** Shards were opened that may be added. */
     public record Offered(ShardRequest.Added added, List<ListedShard> shards, List<PackedWith> packed)
@@ -122,6 +139,9 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
 
         private final Map<ShardRequest.Added, ShardSupervisor.Answer> answers = new HashMap<>();
         private RemoteFeed.Stands stands;
+        private Reason hashing;
+        private long checkAsked;
+        private long checkPassed;
 
         Seat(ActorRef<FeedHost.Command> host, boolean own, int since, RemoteFeed.Stands stands) {
             this.host = host;
@@ -147,6 +167,8 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private Reason waits = Reason.NONE;
     private ShardSupervisor.Serve serve;
     private ShardRequest.Added offering;
+    private Check checking;
+    private long checks;
     private boolean listed;
     private boolean ready;
     private boolean over;
@@ -206,6 +228,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Offer.class, this::onOffer)
+                .onMessage(Check.class, this::onCheck)
                 .onMessage(Keep.class, this::onKeep)
                 .build();
     }
@@ -254,6 +277,13 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
                 seat.answers.put(added.added(), added);
             } else if (answered.answer() instanceof ShardSupervisor.AddFailed failed) {
                 seat.answers.put(failed.added(), failed);
+            } else if (answered.answer() instanceof ShardSupervisor.Hashing hashing) {
+                seat.hashing = hashing.progress();
+            } else if (answered.answer() instanceof ShardSupervisor.Checked checked) {
+                seat.checkPassed = Math.max(seat.checkPassed, checked.number());
+            } else if (answered.answer() instanceof ShardSupervisor.Damaged damaged && !over) {
+                over = true;
+                owner.tell(new Damaged(seat.stands.node(), damaged.damage()));
             }
         }
         settleOffer();
@@ -310,13 +340,21 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             // The owner is told the reason once, and not each time that nodes are asked whether it still holds.
             looksAgain &= stands.stream().anyMatch(seat -> seat.standing() == Standing.ASKED);
             if (!looksAgain) {
-                waits(wait.reason());
+                waits(wait.reason().is(ReasonCode.FEED_OPENING) ? hashing().orElse(wait.reason()) : wait.reason());
             }
         } else if (decision instanceof FeedRule.Fail failure) {
             fail(failure.reason().english());
         } else {
             waits(Reason.NONE);
+            advanceCheck();
         }
+    }
+
+    private Optional<Reason> hashing() {
+        return seats.values().stream()
+                .filter(seat -> seat.hashing != null && seat.stands.standing() == Standing.ASKED)
+                .findFirst()
+                .map(seat -> seat.hashing);
     }
 
     private void askAgain() {
@@ -394,7 +432,12 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
         current = child;
         left = Reason.NONE;
         triedAgain = false;
-        Source source = new Source(seat.stands.opened().endpoint(), seat.own, reason);
+        Source source = new Source(
+                seat.stands.opened().endpoint(),
+                seat.own,
+                reason,
+                seat.stands.node(),
+                seat.stands.opened().repaired());
         getContext().getLog().info("run {}: {}", request.run(), reason);
         if (serve != null) {
             child.tell(new RemoteFeed.Serve(serve));
@@ -440,6 +483,40 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
             current.tell(new RemoteFeed.Serve(serve));
         }
         return this;
+    }
+
+    // ---- the background check
+
+    private Behavior<Command> onCheck(Check check) {
+        checking = check;
+        checks++;
+        decide();
+        return this;
+    }
+
+    /** Only while a node feeds the run. */
+    private void advanceCheck() {
+        if (checking == null) {
+            return;
+        }
+        boolean passed = true;
+        for (Map.Entry<ActorRef<RemoteFeed.Command>, Seat> entry : seats.entrySet()) {
+            Seat seat = entry.getValue();
+            boolean wasRead = entry.getKey().equals(current) || checking.nodes().contains(seat.stands.node());
+            if (wasRead && standing(seat).standing() == Standing.HAS) {
+                passed &= seat.checkPassed == checks;
+                if (seat.checkAsked < checks) {
+                    seat.checkAsked = checks;
+                    entry.getKey()
+                            .tell(new RemoteFeed.Check(
+                                    new ShardSupervisor.Check(checks, checking.sha256(), checking.bytesPerSecond())));
+                }
+            }
+        }
+        if (passed) {
+            checking.replyTo().tell(new Intact(checking.sha256()));
+            checking = null;
+        }
     }
 
     // ---- additions

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.core.aeron.Endpoint;
@@ -21,6 +22,7 @@ import org.steelworks.data.shard.HashProgress;
 import org.steelworks.data.shard.ListingRule;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.ShardMixture;
 import org.steelworks.data.shard.ShardOffer;
@@ -204,6 +206,32 @@ public final class RunShards implements AutoCloseable {
                 }
             }
         }
+    }
+
+    private Stream<ShardSet.Member> members() {
+        return Stream.concat(Stream.of(files), Stream.ofNullable(validation))
+                .flatMap(mixture -> mixture.sets().stream())
+                .flatMap(set -> set.members().stream());
+    }
+
+    /** Hashes the files with this content again. See {@link ShardFile#verify}. */
+    void verify(String sha256, long bytesPerSecond) throws IOException {
+        for (ShardSet.Member member :
+                members().filter(one -> one.entry().sha256().equals(sha256)).toList()) {
+            member.shard().verify(new ReadPace(bytesPerSecond));
+        }
+    }
+
+    /** Silent damage that was found since the shards were opened. */
+    Optional<ShardDamage> damage() {
+        return members().flatMap(member -> member.shard().damage().stream()).findFirst();
+    }
+
+    /** Silent damage that was found and repaired before they were opened. */
+    List<ShardDamage> repaired() {
+        return members()
+                .flatMap(member -> member.shard().earlierDamage().stream())
+                .toList();
     }
 
     /** What was asked for. */

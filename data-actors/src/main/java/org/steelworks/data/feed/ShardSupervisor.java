@@ -1,5 +1,6 @@
 package org.steelworks.data.feed;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -18,13 +19,17 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.ledger.DataLedger;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.HashProgress;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardCopies;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.ShardOffer;
 import org.steelworks.data.shard.format.InvalidShard;
@@ -66,6 +71,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     /** Open further shards; answered with {@link Added} or {@link AddFailed}. The run may be given them or not. */
     public record Add(ShardRequest.Added added) implements Command, WireMessage {}
 
+    /** Hash a shard again; answered with {@link Checked}, {@link Damaged} or {@link FeedFailed}. May be repeated. Numbers ascend. */
+    public record Check(long number, String sha256, long bytesPerSecond) implements Command, WireMessage {}
+
     /** Answered with {@link Here}. */
     public record Ping() implements Command, WireMessage {}
 
@@ -73,6 +81,10 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     public record Stop(String reason) implements Command, WireMessage {}
 
     private record ShardsOpen(RunShards shards) implements Command {}
+
+    private record Verified(long number) implements Command {}
+
+    private record ProgressDue(HashProgress progress) implements Command {}
 
     private record ShardsRefused(String reason) implements Command {}
 
@@ -94,9 +106,29 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
      * @param listing what they are
      * @param endpoint where workers ask for blocks
      * @param supervisor who takes further messages
+     * @param repaired damage that the node has found in these shards in the past
      */
-    public record Opened(RunId run, String node, ShardListing listing, Endpoint endpoint, ActorRef<Command> supervisor)
-            implements Answer {}
+    public record Opened(
+            RunId run,
+            String node,
+            ShardListing listing,
+            Endpoint endpoint,
+            ActorRef<Command> supervisor,
+            List<ShardDamage> repaired)
+            implements Answer {
+        public Opened {
+            repaired = List.copyOf(repaired);
+        }
+    }
+
+    /** New or changed shards are still being downloaded or hashed. */
+    public record Hashing(RunId run, Reason progress) implements Answer {}
+
+    /** The shard of a {@link Check} is intact. */
+    public record Checked(RunId run, long number) implements Answer {}
+
+    /** The run is fed no longer, and blocks that it has received may have been wrong. */
+    public record Damaged(RunId run, ShardDamage damage) implements Answer {}
 
     /** The shards cannot be used; Open may be tried again. */
     public record OpenFailed(RunId run, String node, String reason) implements Answer {}
@@ -126,6 +158,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
         CLOSING
     }
 
+    private static final Duration PROGRESS_EVERY = Duration.ofSeconds(3);
+
     private final FeedAgent agent;
     private final ShardCopies copies;
     private final String node;
@@ -133,6 +167,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private final Deque<ShardRequest.Added> additions = new ArrayDeque<>();
     private final Map<ShardRequest.Added, Answer> answered = new HashMap<>();
     private State state = State.IDLE;
+    private HashProgress hashing = new HashProgress();
     private Open open;
     private CompletableFuture<RunShards> opening;
     private CompletableFuture<ShardOffer> adding;
@@ -141,6 +176,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private DataLedger sourceLedger;
     private Serve serve;
     private long fed;
+    private long checkAsked;
+    private long checkPassed;
     private String failure;
 
     /**
@@ -168,6 +205,9 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                 .onMessage(Serve.class, this::onServe)
                 .onMessage(Add.class, this::onAdd)
                 .onMessage(Offered.class, this::onOffered)
+                .onMessage(Check.class, this::onCheck)
+                .onMessage(Verified.class, this::onVerified)
+                .onMessage(ProgressDue.class, this::onProgressDue)
                 .onMessage(Ping.class, this::onPing)
                 .onMessage(Stop.class, this::onStop)
                 .onMessage(ShardsOpen.class, this::onShardsOpen)
@@ -208,11 +248,25 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private void begin() {
         transition(State.OPENING, "asked to");
         ShardRequest request = open.request();
-        opening = Futures.supply(blocking, () -> RunShards.open(request, copies));
+        HashProgress progress = new HashProgress();
+        hashing = progress;
+        getContext().scheduleOnce(PROGRESS_EVERY, getContext().getSelf(), new ProgressDue(progress));
+        opening = Futures.supply(blocking, () -> RunShards.open(request, copies, progress));
         getContext()
                 .pipeToSelf(
                         opening,
                         (opened, error) -> error == null ? new ShardsOpen(opened) : new ShardsRefused(reason(error)));
+    }
+
+    private Behavior<Command> onProgressDue(ProgressDue due) {
+        if (state == State.OPENING && due.progress() == hashing) {
+            Reason progress = hashing.describe(node);
+            if (!progress.isEmpty()) {
+                open.replyTo().tell(new Hashing(run(), progress));
+            }
+            getContext().scheduleOnce(PROGRESS_EVERY, getContext().getSelf(), due);
+        }
+        return this;
     }
 
     private static String reason(Throwable error) {
@@ -240,7 +294,8 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
                         node,
                         shards.listing(),
                         agent.endpoint(),
-                        getContext().getSelf()));
+                        getContext().getSelf(),
+                        shards.repaired()));
     }
 
     private Behavior<Command> onShardsRefused(ShardsRefused refused) {
@@ -261,6 +316,37 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     private void answerHere() {
         open.replyTo().tell(new Here(run(), serve == null ? 0 : serve.generation()));
+    }
+
+    // ---- the background check
+
+    private Behavior<Command> onCheck(Check check) {
+        if (state != State.OPEN) {
+            return this;
+        }
+        if (failure != null) {
+            tellFailure();
+        } else if (check.number() == checkPassed) {
+            open.replyTo().tell(new Checked(run(), checkPassed));
+        } else if (check.number() > checkAsked) {
+            checkAsked = check.number();
+            RunShards present = shards;
+            // a thread of its own, because it mostly waits and the blocking dispatcher has few
+            CompletableFuture<Command> verified = Futures.supply(task -> Daemons.start("shard-check", task), () -> {
+                present.verify(check.sha256(), check.bytesPerSecond());
+                return new Verified(check.number());
+            });
+            getContext().pipeToSelf(verified, (done, error) -> error == null ? done : new FeedStopped(reason(error)));
+        }
+        return this;
+    }
+
+    private Behavior<Command> onVerified(Verified verified) {
+        if (verified.number() == checkAsked) {
+            checkPassed = checkAsked;
+            open.replyTo().tell(new Checked(run(), checkPassed));
+        }
+        return this;
     }
 
     // ---- further shards
@@ -357,15 +443,21 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
             failure = stopped.reason();
             getContext().getLog().warn("run {} is no longer fed: {}", run(), failure);
             tellFailure();
+        } else if (state == State.OPEN && shards.damage().isPresent()) {
+            tellFailure();
         }
         return this;
     }
 
     private void tellFailure() {
-        open.replyTo().tell(new FeedFailed(run(), failure));
+        open.replyTo()
+                .tell(shards.damage()
+                        .<Answer>map(damage -> new Damaged(run(), damage))
+                        .orElse(new FeedFailed(run(), failure)));
     }
 
     private Behavior<Command> onStop(Stop stop) {
+        hashing.cancel();
         State before = state;
         transition(State.CLOSING, stop.reason());
         return switch (before) {
@@ -401,6 +493,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     /** Ended from outside: what is open or opening is closed once nobody reads it. */
     private Behavior<Command> onPostStop() {
+        hashing.cancel();
         if (shards != null) {
             RunShards left = shards;
             var unused = agent.stopServing(run()).thenRun(left::close);

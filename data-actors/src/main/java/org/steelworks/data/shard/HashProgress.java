@@ -5,6 +5,7 @@ import java.util.concurrent.CancellationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** How far the hashing of new or changed shards has come. Thread-safe. */
 public final class HashProgress {
@@ -21,6 +22,13 @@ public final class HashProgress {
 
     public synchronized State state() {
         return state;
+    }
+
+    /** For the job's status; empty if there is nothing to download or hash. */
+    public synchronized Reason describe(String node) {
+        return !download.isEmpty() || state.totalBytes() == 0
+                ? download
+                : ReasonCode.FEED_HASHING.of(node, state.path(), state.bytes() >> 20, state.totalBytes() >> 20);
     }
 
     /** Ends the hashing with a {@link CancellationException}. The digests of finished shards stay in the cache. */

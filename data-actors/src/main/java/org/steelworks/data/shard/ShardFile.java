@@ -129,6 +129,7 @@ public final class ShardFile implements AutoCloseable {
     }
 
     void read(List<Read> reads, int[] into) throws IOException {
+        requireIntact();
         unchanged(() -> {
             try (FileChannel channel = FileChannel.open(file)) {
                 ByteBuffer bytes = blockBuffer();
@@ -183,6 +184,10 @@ public final class ShardFile implements AutoCloseable {
                 && !sha256().equals(unchanged(() -> FileDigest.sha256(file, hashed.andThen(bytes -> requireOpen()))))) {
             markDamaged();
         }
+        requireIntact();
+    }
+
+    private void requireIntact() throws InvalidShard {
         if (damage != null) {
             throw new InvalidShard(damage.message());
         }

@@ -21,10 +21,12 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.MixtureRule;
 import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.ShardEntry;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -79,13 +81,18 @@ class DataSerializationTest {
                 4, List.of(new Member(new WorkerId("node-1", 2), 3)), List.of(endpoint), ledger));
         messages.add(new ShardSupervisor.Add(added));
         messages.add(new ShardSupervisor.Ping());
+        messages.add(new ShardSupervisor.Check(3, "ab", 1024));
+        messages.add(new ShardSupervisor.Checked(RUN, 3));
+        messages.add(new ShardSupervisor.Damaged(RUN, new ShardDamage("/a.bin", "ab", 5)));
+        messages.add(new ShardSupervisor.Hashing(RUN, ReasonCode.FEED_HASHING.of("data-1", "/a", 1, 2)));
         messages.add(new ShardSupervisor.Stop("done"));
         messages.add(new ShardSupervisor.Opened(
                 RUN,
                 "data-1",
                 new ShardListing(List.of(List.of(shard)), List.of(packed), ledger, List.of("a note")),
                 endpoint,
-                supervisor));
+                supervisor,
+                List.of()));
         messages.add(new ShardSupervisor.OpenFailed(RUN, "data-1", "missing"));
         messages.add(new ShardSupervisor.Added(RUN, added, List.of(shard), List.of(packed)));
         messages.add(new ShardSupervisor.AddFailed(RUN, added, "missing"));

@@ -95,7 +95,7 @@ class LongListingTest {
 
         assertArrives(new FeedHost.Feed(request, 7, null));
         assertArrives(new ShardSupervisor.Opened(
-                RUN, "data-1", new ShardListing(List.of(shards), List.of(), null, List.of()), null, null));
+                RUN, "data-1", new ShardListing(List.of(shards), List.of(), null, List.of()), null, null, List.of()));
         assertArrives(new ShardSupervisor.Serve(4, List.of(), List.of(), ledger));
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
@@ -32,6 +33,7 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.BlockSource;
+import org.steelworks.data.shard.DigestCache;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardFiles;
 import org.steelworks.data.shard.ShardListing;
@@ -281,6 +283,34 @@ class RunFeederActorTest {
     }
 
     @Test
+    void shouldReportSilentDamageOnlyOfACopyThatTheRunHasRead() throws IOException {
+        Node own = new Node("control", false);
+        new Node("data-1", true).withShards();
+        ActorRef<RunFeeder.Command> feeder = feeder(own, request());
+        String sha256 = next(RunFeeder.Ready.class)
+                .listing()
+                .sets()
+                .get(0)
+                .get(0)
+                .entry()
+                .sha256();
+        Path rotten = ShardFiles.counting(folder.resolve("data-2/data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
+        DigestCache.ofUser().record(rotten, sha256);
+        new Node("data-2", true);
+        TestProbe<RunFeeder.Intact> intact = kit.createTestProbe(RunFeeder.Intact.class);
+
+        feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
+        intact.expectMessage(PATIENCE, new RunFeeder.Intact(sha256));
+
+        nodes.get(1).lose();
+        assertThat(next(RunFeeder.Moved.class).source().node()).isEqualTo("data-2");
+        feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
+        RunFeeder.Damaged damaged = next(RunFeeder.Damaged.class);
+        assertThat(damaged.node()).isEqualTo("data-2");
+        assertThat(damaged.damage().file()).isEqualTo(rotten.toString());
+    }
+
+    @Test
     void shouldGoOnWithTheSameSamplesFromAnotherNode() throws IOException {
         Node own = new Node("control", false);
         new Node("data-1", true).withShards();
@@ -430,7 +460,9 @@ class RunFeederActorTest {
                 request(), 1, new RunFeeder.OwnNode(own.host, own.name, false), reports.ref(), nowNs::get));
         FeedHost.Feed asked = host.expectMessageClass(FeedHost.Feed.class, PATIENCE);
         Endpoint paused = new Endpoint("data-0", 3, "127.0.0.1:9");
-        asked.replyTo().tell(new ShardSupervisor.Opened(RUN, "data-0", listing(withShards), paused, supervisor.ref()));
+        asked.replyTo()
+                .tell(new ShardSupervisor.Opened(
+                        RUN, "data-0", listing(withShards), paused, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
         Node data = joins("data-1");
 
@@ -460,7 +492,8 @@ class RunFeederActorTest {
                 request(), 1, new RunFeeder.OwnNode(own.host, own.name, false), reports.ref(), () -> 0));
         FeedHost.Feed asked = host.expectMessageClass(FeedHost.Feed.class, PATIENCE);
         Endpoint feeds = new Endpoint("data-0", 3, "127.0.0.1:9");
-        asked.replyTo().tell(new ShardSupervisor.Opened(RUN, "data-0", listing(aside), feeds, supervisor.ref()));
+        asked.replyTo()
+                .tell(new ShardSupervisor.Opened(RUN, "data-0", listing(aside), feeds, supervisor.ref(), List.of()));
         assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(feeds);
         joins("data-1");
         ShardRequest.Added more =

@@ -42,7 +42,9 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         VALIDATED,
         ENDED,
         FAILED,
-        NETWORK;
+        NETWORK,
+        DATA_SLOW,
+        DATA_STEADY;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

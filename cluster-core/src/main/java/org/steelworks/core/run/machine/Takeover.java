@@ -97,7 +97,10 @@ public final class Takeover {
 
     /** @param inGeneration the generation that a worker is in when it registers while the run waits */
     void onRegistered(Member member, long inGeneration) {
-        if (recovering && inGeneration == generations.number() && generations.includes(member)) {
+        if (recovering
+                && inGeneration == generations.number()
+                && !generations.isForeign(inGeneration)
+                && generations.includes(member)) {
             workers.addResident(member);
         }
     }

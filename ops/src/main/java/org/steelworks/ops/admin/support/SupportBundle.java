@@ -26,6 +26,7 @@ public final class SupportBundle implements Closeable {
             "metrics.jsonl",
             "chapters.json",
             "data.json",
+            "shard-checks.json",
             "evaluation.log");
 
     private final ZipOutputStream out;

@@ -25,6 +25,8 @@ final class ConsoleProgress implements JobFollower.Listener {
             "differs",
             "slow",
             "steady",
+            "data_slow",
+            "data_steady",
             "network",
             "checkpoint_failed",
             "data_added",

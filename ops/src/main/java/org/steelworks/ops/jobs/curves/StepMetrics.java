@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param generation in which it became stable
  * @param validationLoss mean loss of the weights after it on the validation sets, null where they were not validated
  * @param validationLossBefore the same of the weights before it; only the first step has it
+ * @param dataWait the longest time in seconds that a worker waited for its data
  */
 public record StepMetrics(
         long step,
@@ -33,7 +34,8 @@ public record StepMetrics(
         int workers,
         long generation,
         Double validationLoss,
-        Double validationLossBefore) {
+        Double validationLossBefore,
+        double dataWait) {
 
     /**
      * The validations of a run in the order of the steps: points of which the step and the validation loss alone count, that
@@ -63,6 +65,7 @@ public record StepMetrics(
                 workers,
                 generation,
                 validationLossBefore,
-                null);
+                null,
+                0);
     }
 }

@@ -48,6 +48,9 @@ public final class StepMetricsJson {
         if (m.validationLossBefore() != null) {
             put(node, VALIDATION_LOSS_BEFORE, m.validationLossBefore());
         }
+        if (m.dataWait() > 0) {
+            put(node, "data_wait", m.dataWait());
+        }
         return node;
     }
 
@@ -90,7 +93,8 @@ public final class StepMetricsJson {
                 node.path("workers").intValue(),
                 node.path("generation").longValue(),
                 node.has(VALIDATION_LOSS) ? (Double) number(node, VALIDATION_LOSS) : null,
-                node.has(VALIDATION_LOSS_BEFORE) ? (Double) number(node, VALIDATION_LOSS_BEFORE) : null);
+                node.has(VALIDATION_LOSS_BEFORE) ? (Double) number(node, VALIDATION_LOSS_BEFORE) : null,
+                node.path("data_wait").doubleValue());
     }
 
     private static double number(JsonNode node, String key) {

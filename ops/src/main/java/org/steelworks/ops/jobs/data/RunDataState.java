@@ -9,7 +9,9 @@ import java.util.TreeMap;
 import org.steelworks.checkpoint.format.BaseModel;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.ledger.BlockTable;
 import org.steelworks.core.ledger.DataLedger;
+import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
@@ -23,11 +25,13 @@ import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.BlockSource;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.files.ShardTrust;
 
 /**
  * What is kept of a run's data where it is coordinated, whichever node has the shards open: the list of them, the ledger,
@@ -174,6 +178,21 @@ public final class RunDataState {
     /** Samples of each step. */
     public FeedPlan feed() {
         return feed;
+    }
+
+    /** @param node that feeds the run, with the damage that it has found in the past */
+    public ShardTrust.Setup shardSetup(String node, List<ShardDamage> repaired) {
+        List<ShardEntry> validation =
+                listing.validation() == null ? List.of() : new BlockTable(listing.validation()).shards();
+        return new ShardTrust.Setup(
+                spec.data().order(), spec.train().seed(), spec.train().steps(), validation, node, repaired);
+    }
+
+    /** The size of all samples with 32-bit ids. */
+    public long sampleBytes() {
+        long blocks = ledger().blocks()
+                + (listing.validation() == null ? 0 : listing.validation().blocks());
+        return blocks * sampleLength(spec) * Integer.BYTES;
     }
 
     /** Micro-batches of a validation, 0 for none. */

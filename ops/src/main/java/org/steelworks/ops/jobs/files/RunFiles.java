@@ -46,6 +46,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunPorts;
+import org.steelworks.core.run.machine.Doubt;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
@@ -93,6 +94,8 @@ public final class RunFiles implements RunPorts {
     private final List<Gate> gates = new ArrayList<>();
     private final CheckpointVerdicts verdicts = new CheckpointVerdicts();
     private final CopyGate gate;
+    private final ShardTrust shards;
+    private boolean runFailed;
     private RecordFiles files;
     /** What was told before the files were open. */
     private final List<RunNotice> early = new ArrayList<>();
@@ -116,16 +119,18 @@ public final class RunFiles implements RunPorts {
      */
     public RunFiles(
             RunFolder folder,
+            ShardTrust.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
             Consumer<RunNews> watcher,
             Duration lockWait,
             Copies copies) {
-        this(folder, clock, nanoTime, watcher, lockWait, copies, FlushSchedule.DEFAULT);
+        this(folder, shardSetup, clock, nanoTime, watcher, lockWait, copies, FlushSchedule.DEFAULT);
     }
 
     RunFiles(
             RunFolder folder,
+            ShardTrust.Setup shardSetup,
             Clock clock,
             LongSupplier nanoTime,
             Consumer<RunNews> watcher,
@@ -139,10 +144,11 @@ public final class RunFiles implements RunPorts {
         this.lockWait = lockWait;
         this.gate = new CopyGate(copies);
         this.schedule = schedule;
+        this.shards = new ShardTrust(folder, shardSetup, clock);
         this.publisher = new CheckpointPublisher(
                 new DirectoryStore(folder.checkpoints()),
                 folder.retention().newest(),
-                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step));
+                step -> folder.retention().isPermanent(step) || chapterStarts.contains(step) || shards.protects(step));
         this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
@@ -179,6 +185,7 @@ public final class RunFiles implements RunPorts {
             chapterStarts = files.chapterStarts();
             publisher.chapter(files.chapter());
             folder.data().begin();
+            shards.open(lock, files.recorded(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.keep(folder);
             StartCopy.keepConfig(folder.model(), folder.dir());
@@ -188,7 +195,7 @@ public final class RunFiles implements RunPorts {
             if (replayed != null) {
                 long saved = newest == null ? 0 : newest.step();
                 files.stepBackTo(saved);
-                return new History(saved, saved, DataPlace.NONE, false, replayed, false);
+                return new History(saved, saved, DataPlace.NONE, false, replayed, false, null);
             }
             return new History(
                     files.recorded(),
@@ -196,7 +203,8 @@ public final class RunFiles implements RunPorts {
                     folder.data().record().place(),
                     folder.data().record().waits(),
                     chapter(newest),
-                    files.validationMissing());
+                    files.validationMissing(),
+                    shards.doubt());
         });
     }
 
@@ -252,6 +260,7 @@ public final class RunFiles implements RunPorts {
                         published.bytes(),
                         published.deleted(),
                         String.join("; ", published.notes()));
+                run(() -> shards.stored(published.step()));
                 host.stored(published.step());
                 run(() -> gate.copied(true, () -> host.published(published.step())));
             } else if (answer instanceof CheckpointKeeper.Failed failed) {
@@ -270,6 +279,7 @@ public final class RunFiles implements RunPorts {
             workers = plan.generation().members().size();
             generation = plan.generation().number();
             peakFlops = peak;
+            shards.generation();
             if (plan.base().source() != Base.Source.MEMBERS) {
                 files.stepBackTo(plan.base().step());
             }
@@ -324,6 +334,20 @@ public final class RunFiles implements RunPorts {
         }));
     }
 
+    public boolean hasOpened() {
+        return opened.isDone();
+    }
+
+    /** Work on what is known about the run's shards. */
+    public interface ShardWork<T> {
+        T on(ShardTrust shards) throws IOException;
+    }
+
+    /** Does the work on the files' thread, once they are open. */
+    public <T> CompletionStage<T> withShards(ShardWork<T> work) {
+        return opened.thenCompose(done -> submit(() -> work.on(shards)));
+    }
+
     @Override
     public CompletionStage<DataEffect> placeData(DataPlace place) {
         return submitCopied(() -> {
@@ -357,6 +381,7 @@ public final class RunFiles implements RunPorts {
     }
 
     private void add(RunNotice notice) {
+        runFailed |= notice.type() == RunNotice.Type.FAILED;
         watcher.accept(new RunNews.Noticed(folder.run(), clock.instant(), notice));
         if (files == null) {
             early.add(notice);
@@ -386,6 +411,7 @@ public final class RunFiles implements RunPorts {
 
     private void flushNow() throws IOException {
         files.flush();
+        shards.reached(files.reached());
         tellWaiting();
         Outcome last = null;
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
@@ -463,6 +489,7 @@ public final class RunFiles implements RunPorts {
     /** Whoever waits for steps that are on the disk hears of them before the next chapter; nobody waits for the others. */
     private void endChapter() throws IOException {
         files.requireOwner();
+        setDoubtedAside();
         flushNow();
         waiters.clear();
         gates.forEach(gate ->
@@ -470,8 +497,20 @@ public final class RunFiles implements RunPorts {
         gates.clear();
     }
 
+    /** Keeps resumes, forks and exports away from checkpoints that may come from a damaged shard. */
+    private void setDoubtedAside() throws IOException {
+        Doubt doubt = shards.doubt();
+        if (doubt != null) {
+            files.requireOwner();
+            List<String> aside = catalog.setAside(
+                    Math.max(doubt.trusted(), folder.retention().forkStep()));
+            LOG.info("run {}: {}; checkpoints set aside: {}", folder.run(), doubt.reason(), aside);
+        }
+    }
+
     private Chapter begin(Chapter next) throws IOException {
         files.begin(next);
+        shards.chapter(next.step());
         chapterStarts = files.chapterStarts();
         publisher.chapter(next);
         return next;
@@ -512,6 +551,10 @@ public final class RunFiles implements RunPorts {
                 if (broken == null) {
                     flushNow();
                     completions.close(files.reached());
+                    shards.saveProgress();
+                    if (runFailed) {
+                        setDoubtedAside();
+                    }
                 }
                 files.close();
             }

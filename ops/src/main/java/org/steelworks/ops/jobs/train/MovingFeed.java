@@ -35,6 +35,10 @@ final class MovingFeed implements RunFeed {
         source = now;
     }
 
+    RunFeeder.Source source() {
+        return source;
+    }
+
     /** Nobody feeds it any more, and why. */
     void failed(String reason) {
         failure = reason;

@@ -30,6 +30,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.machine.RunNotice;
@@ -58,6 +59,7 @@ import org.steelworks.ops.jobs.files.RunFiles;
 import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.jobs.files.ShardTrust;
 import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.jobs.history.PlanForkReplay;
 import org.steelworks.ops.jobs.verify.ReplayStage;
@@ -366,8 +368,16 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else if (report instanceof RunFeeder.Moved moved) {
             feed.moved(moved.source());
             if (coordinator != null) {
+                RunFeeder.Source to = moved.source();
+                stopIfDamaged("the feed moved to " + to.node(), shards -> shards.moved(to.node(), to.repaired()));
                 coordinator.tell(new RunCoordinator.FeedMoved(moved.source().reason()));
             }
+        } else if (report instanceof RunFeeder.Damaged damaged) {
+            if (!files.hasOpened()) {
+                // a fork is still replaying, and compares each step with the ledger
+                return onFeedFailed(damaged.damage().message());
+            }
+            stopIfDamaged(damaged.damage().message(), shards -> shards.damaged(damaged.node(), damaged.damage()));
         } else if (report instanceof RunFeeder.Waits waits) {
             request.replyTo().tell(new RunUpdate.Waiting(waits.reason()));
             feedMissing = !waits.reason().isEmpty();
@@ -380,6 +390,19 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             return refused(new InvalidShard(refused.reason()));
         }
         return this;
+    }
+
+    /** @param record returns why the run must stop, or nothing */
+    private void stopIfDamaged(String what, RunFiles.ShardWork<Reason> record) {
+        ActorRef<RunCoordinator.Command> told = coordinator;
+        var unused = files.withShards(record)
+                .exceptionally(error -> Reason.plain(
+                        what + "; " + ShardTrust.FILE + " cannot be written: " + Futures.message(Futures.cause(error))))
+                .thenAccept(why -> {
+                    if (!why.isEmpty()) {
+                        told.tell(new RunCoordinator.ShardDamaged(why));
+                    }
+                });
     }
 
     private void makeBook(RunFeeder.Ready ready) {
@@ -451,6 +474,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         Consumer<RunNews> watchers = new RunLog(request.dir(), node.clock()).andThen(node.watcher());
         files = new RunFiles(
                 folder,
+                book.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
                 watchers,
@@ -488,6 +512,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                                         RunNotice.Type.CHECKPOINT_FAILED, 0, "", fault.step(), fault.reason()))),
                         "scrubber",
                         DispatcherSelector.blocking());
+        long checkRate = TrainingSettings.shardCheckRate(
+                getContext().getSystem().settings().config());
+        getContext().spawn(ShardScrubber.create(files, feeder, book.sampleBytes(), checkRate), "shard-scrubber");
         examples.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
         getContext()
                 .spawn(
@@ -526,6 +553,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             ReplayStage stage, RunFolder folder, Consumer<RunNews> watchers, ActorRef<RunUpdate> parent) {
         RunFiles ports = new RunFiles(
                 folder,
+                book.shardSetup(feed.source().node(), feed.source().repaired()),
                 node.clock(),
                 System::nanoTime,
                 watchers,

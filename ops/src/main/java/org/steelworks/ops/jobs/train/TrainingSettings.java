@@ -19,6 +19,10 @@ public final class TrainingSettings {
         return node.hasPath(NEW_CHAPTER) && node.getBoolean(NEW_CHAPTER);
     }
 
+    static long shardCheckRate(Config node) {
+        return node.getBytes("steel.data.check-rate");
+    }
+
     static Duration scrubEvery(Config node) {
         return node.getDuration("steel.checkpoints.scrub-every");
     }

@@ -174,6 +174,7 @@ record Words(Language language) {
                             "differs" -> "bad";
                     case "overdue",
                             "slow",
+                            "data_slow",
                             "network",
                             "waiting",
                             "chapter",

@@ -106,6 +106,11 @@ public final class Meters implements StepListener {
                 .tags("job", job)
                 .register(registry)
                 .increment(metrics.tokens());
+        Counter.builder("steel.train.data.wait.seconds")
+                .description("Time that steps waited for data, at the worker that waited longest")
+                .tags("job", job)
+                .register(registry)
+                .increment(metrics.dataWait());
         Timer.builder("steel.train.step")
                 .description("Duration of a step")
                 .tags("job", job)

@@ -44,6 +44,7 @@ public record Attention(Kind kind, String subject, long sinceMs, List<String> wo
         WORKER_RESTARTS(Severity.SOON),
         WORKERS_REFUSED(Severity.SOON),
         WORKER_SLOW(Severity.SOON),
+        DATA_SLOW(Severity.SOON),
         CONTROL_NODES_MISSING(Severity.SOON),
         CHECKPOINT_OLD(Severity.SOON),
         DISK_LOW(Severity.SOON),

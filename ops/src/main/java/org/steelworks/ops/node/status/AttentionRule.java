@@ -64,9 +64,7 @@ final class AttentionRule {
                         refused.reason(),
                         refused.node(),
                         refused.job()));
-        facts.slowWorkers()
-                .forEach(slow -> rule.add(
-                        Kind.WORKER_SLOW, slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job()));
+        facts.slowWorkers().forEach(rule::slow);
         facts.jobs().forEach(rule::job);
         rule.found.sort(Comparator.comparing(Attention::kind).thenComparingLong(Attention::sinceMs));
         return List.copyOf(rule.found);
@@ -151,6 +149,14 @@ final class AttentionRule {
         if (differs >= CLOCK_MS) {
             String by = differs < 2 * 60_000 ? differs / 1000 + " s" : differs / 60_000 + " min";
             add(Kind.CLOCK_WRONG, node.node(), node.heardMs(), Reason.NONE, node.node(), by);
+        }
+    }
+
+    private void slow(SlowWorkers.Slow slow) {
+        if (slow.worker() == null || slow.worker().isEmpty()) {
+            add(Kind.DATA_SLOW, slow.job(), slow.sinceMs(), slow.reason(), slow.job());
+        } else {
+            add(Kind.WORKER_SLOW, slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job());
         }
     }
 

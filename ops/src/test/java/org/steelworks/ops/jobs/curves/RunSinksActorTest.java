@@ -44,7 +44,8 @@ class RunSinksActorTest {
     private void append(int step) throws IOException {
         Files.writeString(
                 folder.resolve("metrics.jsonl"),
-                StepMetricsJson.object(new StepMetrics(step, 2, 1, 1e-3, 10, 10L * step, 1, 10, null, 1, 1, null, null))
+                StepMetricsJson.object(
+                                new StepMetrics(step, 2, 1, 1e-3, 10, 10L * step, 1, 10, null, 1, 1, null, null, 0))
                         + "\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);

@@ -56,6 +56,7 @@ import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFiles;
 import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.files.ShardTrust;
 
 /**
  * One seeded life of a run on a corpus that grows, with the run's own files and shards: trained, added to and mixed anew while
@@ -229,6 +230,13 @@ final class GrowingRun implements AutoCloseable {
         data = opened(weights);
         files = new RunFiles(
                 data.folder(new RunId("run"), run, own, fence),
+                new ShardTrust.Setup(
+                        own.spec().data().order(),
+                        own.spec().train().seed(),
+                        own.spec().train().steps(),
+                        List.of(),
+                        "node-1",
+                        List.of()),
                 Clock.systemUTC(),
                 System::nanoTime,
                 news -> {},

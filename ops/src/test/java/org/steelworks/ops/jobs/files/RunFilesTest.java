@@ -60,9 +60,12 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunPorts;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
+import org.steelworks.data.shard.ShardDamage;
 
 class RunFilesTest {
     private static final ModelSpec MODEL = TestModels.small().build();
@@ -78,7 +81,7 @@ class RunFilesTest {
     Path folder;
 
     private final AtomicLong nowNs = new AtomicLong();
-    private final Clock clock = Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC);
+    private Clock clock = Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC);
     private final ConcurrentLinkedQueue<RunNews> news = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<String> checkpoints = new ConcurrentLinkedQueue<>();
     private final List<RunFiles> opened = new ArrayList<>();
@@ -103,6 +106,7 @@ class RunFilesTest {
     }
 
     private Copies copies = Copies.NONE;
+    private List<ShardDamage> repaired = List.of();
 
     private RunFiles files(long fence, FlushSchedule schedule) {
         RunFolder run = new RunFolder(
@@ -120,7 +124,21 @@ class RunFilesTest {
                 fence,
                 null,
                 null);
-        RunFiles files = new RunFiles(run, clock, nowNs::get, news::add, RunFiles.LOCK_WAIT, copies, schedule);
+        RunFiles files = new RunFiles(
+                run,
+                new ShardTrust.Setup(
+                        DataSpec.Order.SEQUENTIAL,
+                        1,
+                        14,
+                        List.of(DataFiles.shard('f', 4).entry()),
+                        "node-1",
+                        repaired),
+                clock,
+                nowNs::get,
+                news::add,
+                RunFiles.LOCK_WAIT,
+                copies,
+                schedule);
         opened.add(files);
         return files;
     }
@@ -288,7 +306,7 @@ class RunFilesTest {
 
         RunFiles again = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(again.open()))
-                .isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false));
+                .isEqualTo(new RunPorts.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
         begin(again, plan(2, Base.initial()));
         assertThat(get(again.record(List.of(step(2), step(3))))).isInstanceOf(RunPorts.Durable.class);
         get(again.close());
@@ -464,7 +482,7 @@ class RunFilesTest {
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false));
+                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null));
     }
 
     @Test
@@ -486,7 +504,7 @@ class RunFilesTest {
         get(files.close());
 
         RunFiles again = files(1, new FlushSchedule(1, SECOND));
-        assertThat(get(again.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false));
+        assertThat(get(again.open())).isEqualTo(new RunPorts.History(3, 2, DataPlace.NONE, false, second, false, null));
         begin(again, plan(3, Base.checkpoint(2, 2, opening)));
         assertThat(get(again.record(List.of(took(1, otherwise(3)), step(4))))).isInstanceOf(RunPorts.Durable.class);
         assertThat(get(again.record(List.of(step(3))))).isInstanceOf(RunPorts.Differs.class);
@@ -500,6 +518,110 @@ class RunFilesTest {
         assertThat(metrics.get(5).get("chapter").longValue()).isEqualTo(2);
         assertThat(metrics.get(5).has("supersedes")).isFalse();
         assertThat(FolderRecipe.steps(folder.resolve("D"))).isEqualTo(4);
+    }
+
+    /** In sequential order, shard a has steps 1 to 6, b has 7 and 8, and a follows again. Shard f is for validation. */
+    private RunFiles openWithTwoShards() throws Exception {
+        RunDataFile.write(
+                Files.createDirectories(folder.resolve("D")),
+                new DataRecord(List.of(List.of(DataFiles.shard('a', 48), DataFiles.shard('b', 16))), List.of()));
+        return open(1);
+    }
+
+    /** Saves every second step. */
+    private void train(RunFiles files, long from, long to) throws Exception {
+        for (long step = from + 2; step <= to; step += 2) {
+            get(files.record(List.of(step(step - 1), step(step))));
+            publish(files, step);
+        }
+    }
+
+    private static void pass(RunFiles files, int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            get(files.withShards(shards -> shards.passed(shards.next())));
+        }
+    }
+
+    private static ShardDamage damage(String digit) {
+        return new ShardDamage("/" + digit + ".bin", digit.repeat(64), 1);
+    }
+
+    private List<String> kept() throws IOException {
+        return Disk.list(folder.resolve("D/checkpoints")).stream()
+                .map(path -> path.getFileName().toString().replaceFirst("step-0*", ""))
+                .toList();
+    }
+
+    private RunFiles reopenAnHourLater(RunFiles files) throws Exception {
+        get(files.close());
+        clock = Clock.offset(clock, Duration.ofHours(1));
+        return open(1);
+    }
+
+    @Test
+    void shouldContinueTheShardCheckAfterARestart() throws Exception {
+        RunFiles files = openWithTwoShards();
+        pass(files, 2);
+        assertThat(get(reopenAnHourLater(files).withShards(ShardTrust::next)).sha256())
+                .isEqualTo("b".repeat(64));
+    }
+
+    @Test
+    void shouldKeepACheckpointFromBeforeEveryUncheckedRead() throws Exception {
+        RunFiles files = reopenAnHourLater(openWithTwoShards());
+        train(files, 0, 2);
+        pass(files, 3);
+        files = reopenAnHourLater(files);
+        train(files, 2, 8);
+        pass(files, 2);
+        train(files, 8, 10);
+        assertThat(kept()).containsExactly("2", "4", "8", "10");
+        pass(files, 1);
+        train(files, 10, 12);
+        assertThat(kept()).containsExactly("4", "10", "12");
+        train(files, 12, 14);
+        assertThat(kept()).as("the run is complete").containsExactly("12", "14");
+    }
+
+    @Test
+    void shouldResumeBeforeTheFirstReadSinceTheLastGoodCheck() throws Exception {
+        RunFiles files = openWithTwoShards();
+        train(files, 0, 2);
+        pass(files, 3);
+        train(files, 2, 8);
+        Reason why = get(files.withShards(shards -> shards.damaged("node-1", damage("b"))));
+        assertThat(why.english()).contains("/b.bin on node-1", "before step 7");
+        train(files, 8, 10);
+        files.event(RunNotice.of(RunNotice.Type.FAILED, 1, "", 10, why));
+        get(files.close());
+        assertThat(kept()).containsExactly("6", "8.doubtful", "10.doubtful");
+
+        repaired = List.of(damage("b"));
+        RunFiles again = files(1, FlushSchedule.DEFAULT);
+        RunPorts.History history = get(again.open());
+        assertThat(get(again.distrust(history.chapter(), history.doubt().trusted(), "damage"))
+                        .step())
+                .isEqualTo(6);
+        begin(again, plan(2, Base.checkpoint(6, 6, "step-00000006")));
+        get(again.close());
+        assertThat(get(files(1, FlushSchedule.DEFAULT).open()).doubt()).isNull();
+    }
+
+    @Test
+    void shouldDoubtStepsForDamageThatAnotherRunFoundButNotForValidationShards() throws Exception {
+        RunFiles files = openWithTwoShards();
+        train(files, 0, 2);
+        pass(files, 3);
+        train(files, 2, 4);
+        assertThat(get(files.withShards(shards -> shards.damaged("node-1", damage("f"))))
+                        .english())
+                .contains("/f.bin")
+                .doesNotContain("before step");
+        get(files.close());
+
+        repaired = List.of(damage("a"));
+        assertThat(get(files(1, FlushSchedule.DEFAULT).open()).doubt().trusted())
+                .isEqualTo(2);
     }
 
     @Test
@@ -518,7 +640,7 @@ class RunFilesTest {
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second, false));
+                .isEqualTo(new RunPorts.History(2, 2, DataPlace.NONE, false, second, false, null));
     }
 
     /** The damage shows whether the checkpoint was read again. */
@@ -616,7 +738,7 @@ class RunFilesTest {
         Files.write(bucket, bytes);
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunPorts.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false));
+                .isEqualTo(new RunPorts.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
     }
 
     @Test

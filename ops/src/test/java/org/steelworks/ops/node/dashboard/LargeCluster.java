@@ -82,7 +82,7 @@ final class LargeCluster {
             for (int step = 1; step <= 40_000; step++) {
                 double loss = 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7);
                 StepMetrics metrics = new StepMetrics(
-                        step, loss, 1.4, 3e-4, 1 << 20, (long) step << 20, 1, 1_048_576, 0.4, 512, 7, null, null);
+                        step, loss, 1.4, 3e-4, 1 << 20, (long) step << 20, 1, 1_048_576, 0.4, 512, 7, null, null, 0);
                 out.write(StepMetricsJson.object(metrics) + "\n");
             }
         }

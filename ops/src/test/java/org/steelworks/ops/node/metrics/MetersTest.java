@@ -22,7 +22,9 @@ class MetersTest {
     @Test
     void shouldGiveTheNamesAndValuesThatOperatorsScrape() {
         Meters meters = new Meters();
-        meters.step("pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null));
+        meters.step(
+                "pretrain-0001",
+                new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0.125));
         meters.recovery(0.75);
         meters.checkpoint(1.5);
         meters.staleFrames(4);
@@ -76,6 +78,7 @@ class MetersTest {
                 List.of());
 
         assertThat(meters.scrape(snapshot))
+                .contains("steel_train_data_wait_seconds_total{job=\"pretrain-0001\"} 0.125")
                 .contains("steel_train_tokens_total{job=\"pretrain-0001\"} 4096.0")
                 .contains("steel_train_step_seconds_sum{job=\"pretrain-0001\"} 0.5")
                 .contains("steel_train_loss{job=\"pretrain-0001\"} 2.5")
@@ -99,7 +102,8 @@ class MetersTest {
     @Test
     void shouldForgetEndedRuns() {
         Meters meters = new Meters();
-        meters.step("pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, null, 2, 3, null, null));
+        meters.step(
+                "pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, null, 2, 3, null, null, 0));
         assertThat(meters.scrape(EMPTY)).contains("pretrain-0001");
 
         meters.ended("pretrain-0001");

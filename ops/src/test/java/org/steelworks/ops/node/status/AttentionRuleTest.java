@@ -89,6 +89,18 @@ class AttentionRuleTest {
     }
 
     @Test
+    void shouldNameAJobThatWaitsForDataUntilItsFeedKeepsUp() {
+        job(0, JobState.RUNNING, "", 5);
+        history.event(new RunEvent(START, "pretrain-0001", "data_slow", 3L, null, 8L, Reason.plain("40 %"), null));
+        assertThat(at(MINUTE))
+                .extracting(Attention::kind, Attention::subject)
+                .containsExactly(tuple(Kind.DATA_SLOW, "pretrain-0001"));
+
+        history.event(new RunEvent(START, "pretrain-0001", "data_steady", 3L, null, 16L, Reason.NONE, null));
+        assertThat(at(MINUTE)).isEmpty();
+    }
+
+    @Test
     void shouldNameASlowWorkerUntilItIsFastAgainOrAnotherGenerationBegins() {
         job(0, JobState.RUNNING, "", 5);
         for (String end : List.of("steady", "generation")) {

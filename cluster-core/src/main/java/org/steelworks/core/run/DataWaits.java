@@ -1,0 +1,77 @@
+package org.steelworks.core.run;
+
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice;
+
+/** The longest time that any member waited for the data of each step, and whether these waits slow the run down. Pure. */
+final class DataWaits {
+    /** A window has at least this much step time and this many steps, so that one slow read raises no alert. */
+    private static final long WINDOW_NS = 30_000_000_000L;
+
+    private static final int WINDOW_STEPS = 5;
+    private static final long SLOW_PERCENT = 10;
+    private static final long STEADY_PERCENT = 5;
+
+    private final Consumer<RunNotice> events;
+
+    /** By step, until it is recorded. Members stop when too many steps are unrecorded. */
+    private final TreeMap<Long, Long> waitsNs = new TreeMap<>();
+
+    private long generation;
+    private boolean slow;
+    private int steps;
+    private long stepsNs;
+    private long waitedNs;
+
+    DataWaits(Consumer<RunNotice> events) {
+        this.events = events;
+    }
+
+    /** Each generation is judged anew, because it may have another feed. */
+    void generation(long number) {
+        generation = number;
+        slow = false;
+        waitsNs.clear();
+        startWindow();
+    }
+
+    void waited(long inGeneration, long step, long waitNs) {
+        if (inGeneration == generation) {
+            waitsNs.merge(step, waitNs, Math::max);
+        }
+    }
+
+    /** Returns the step with the longest wait of any member. */
+    StableStep record(StableStep step) {
+        long longest = Math.max(step.blocksWaitNs(), waitsNs.getOrDefault(step.step(), 0L));
+        waitsNs.headMap(step.step(), true).clear();
+        if (step.durationNs() > 0) {
+            steps++;
+            stepsNs += step.durationNs();
+            waitedNs += Math.min(longest, step.durationNs());
+        }
+        if (steps >= WINDOW_STEPS && stepsNs >= WINDOW_NS) {
+            judge(step.step());
+        }
+        return new StableStep(step.decision(), step.durationNs(), longest);
+    }
+
+    private void judge(long step) {
+        long percent = 100 * waitedNs / stepsNs;
+        if (slow ? percent < STEADY_PERCENT : percent >= SLOW_PERCENT) {
+            slow = !slow;
+            RunNotice.Type type = slow ? RunNotice.Type.DATA_SLOW : RunNotice.Type.DATA_STEADY;
+            events.accept(RunNotice.of(type, generation, "", step, ReasonCode.DATA_WAIT.of(percent, steps)));
+        }
+        startWindow();
+    }
+
+    private void startWindow() {
+        steps = 0;
+        stepsNs = 0;
+        waitedNs = 0;
+    }
+}

@@ -1,0 +1,114 @@
+package org.steelworks.ops.jobs.train;
+
+import java.time.Duration;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.io.Futures;
+import org.steelworks.data.feed.RunFeeder;
+import org.steelworks.ops.jobs.files.RunFiles;
+import org.steelworks.ops.jobs.files.ShardTrust;
+
+/** Has a run's shards hashed again while it trains, slowly and one at a time, and rests between two passes. */
+final class ShardScrubber extends AbstractBehavior<ShardScrubber.Command> {
+    /** A rest is this many times as long as a pass, within the limits below, so that a small run does not notice the check. */
+    private static final long REST_FACTOR = 10;
+
+    private static final long LEAST_REST_S = 5;
+    private static final long MOST_REST_S = 3600;
+
+    /** The check must get on even if the run restarts often. */
+    private static final long MOST_FIRST_REST_S = 60;
+
+    sealed interface Command {}
+
+    private record Due() implements Command {}
+
+    private record Chosen(ShardTrust.Turn turn) implements Command {}
+
+    private record Intact() implements Command {}
+
+    private record PassEnded() implements Command {}
+
+    private record FilesFailed(Throwable failure) implements Command {}
+
+    private final TimerScheduler<Command> timers;
+    private final RunFiles files;
+    private final ActorRef<RunFeeder.Command> feeder;
+    private final ActorRef<RunFeeder.Intact> answers;
+    private final long bytesPerSecond;
+    private final long restSeconds;
+    private ShardTrust.Turn turn;
+
+    /**
+     * @param bytes about the size of all shards
+     * @param bytesPerSecond 0 for no check
+     */
+    static Behavior<Command> create(
+            RunFiles files, ActorRef<RunFeeder.Command> feeder, long bytes, long bytesPerSecond) {
+        return bytesPerSecond == 0
+                ? Behaviors.empty()
+                : Behaviors.setup(context -> Behaviors.withTimers(
+                        timers -> new ShardScrubber(context, timers, files, feeder, bytes, bytesPerSecond)));
+    }
+
+    private ShardScrubber(
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            RunFiles files,
+            ActorRef<RunFeeder.Command> feeder,
+            long bytes,
+            long bytesPerSecond) {
+        super(context);
+        this.timers = timers;
+        this.files = files;
+        this.feeder = feeder;
+        this.answers = context.messageAdapter(RunFeeder.Intact.class, intact -> new Intact());
+        this.bytesPerSecond = bytesPerSecond;
+        this.restSeconds = Math.max(LEAST_REST_S, REST_FACTOR * bytes / bytesPerSecond);
+        rest(MOST_FIRST_REST_S);
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Due.class, due -> ask(trust -> new Chosen(trust.next())))
+                .onMessage(Chosen.class, this::onChosen)
+                .onMessage(Intact.class, intact -> onIntact(turn))
+                .onMessage(PassEnded.class, ended -> rest(MOST_REST_S))
+                .onMessage(FilesFailed.class, this::onFilesFailed)
+                .build();
+    }
+
+    private Behavior<Command> rest(long mostSeconds) {
+        timers.startSingleTimer(new Due(), Duration.ofSeconds(Math.min(restSeconds, mostSeconds)));
+        return this;
+    }
+
+    private Behavior<Command> onChosen(Chosen chosen) {
+        turn = chosen.turn();
+        feeder.tell(new RunFeeder.Check(turn.sha256(), turn.nodes(), bytesPerSecond, answers));
+        return this;
+    }
+
+    private Behavior<Command> onIntact(ShardTrust.Turn done) {
+        return ask(trust -> trust.passed(done) ? new PassEnded() : new Chosen(trust.next()));
+    }
+
+    private Behavior<Command> ask(RunFiles.ShardWork<Command> work) {
+        getContext()
+                .pipeToSelf(
+                        files.withShards(work), (next, failure) -> failure == null ? next : new FilesFailed(failure));
+        return this;
+    }
+
+    /** The files close shortly before this actor stops. */
+    private Behavior<Command> onFilesFailed(FilesFailed failed) {
+        getContext().getLog().info("the shard check pauses: {}", Futures.message(Futures.cause(failed.failure())));
+        return rest(MOST_FIRST_REST_S);
+    }
+}
