@@ -7,7 +7,7 @@ import machines
 from . import Bench, Figures, Row, linear
 
 FULL = 1_120_000_000
-STEPS = 24
+STEPS = 40  # the first half does not count, because the JVMs are still compiling
 
 
 def parameters(width: int) -> int:

@@ -68,6 +68,16 @@ class SpecDigestTest {
         assertThat(SpecDigest.canonicalJson(cuda, Map.of("/a/shards", "ab12"))).contains("\"device\":\"cuda\"");
     }
 
+    @Test
+    void shouldNameBf16Sums() {
+        RunSpec plain = run("/a", 20, 3407, ONE, 3);
+        TrainSpec train =
+                plain.train().withReduceDtype(TrainSpec.ReduceDtype.BF16).withSteps(30);
+        RunSpec bf16 = new RunSpec(plain.kind(), plain.model(), plain.data(), train, plain.checkpoint(), ONE);
+
+        assertThat(SpecDigest.canonicalJson(bf16, Map.of("/a/shards", "ab12"))).contains("\"reduce_dtype\":\"bf16\"");
+    }
+
     private static TrainSpec on(TrainSpec.Device device, TrainSpec t) {
         return new TrainSpec(
                 t.steps(),
