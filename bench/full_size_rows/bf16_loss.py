@@ -1,4 +1,7 @@
-"""The final loss with bf16 sums against fp32's. The text is Python's language reference, with a token for each byte."""
+"""The final loss with bf16 sums against fp32's. The text is Python's language reference, with a token for each byte.
+
+Training amplifies any change of rounding. The control shows by how much: it is fp32 with another order of summation.
+"""
 
 import json
 import statistics
@@ -8,6 +11,7 @@ from pydoc_data.topics import topics
 from . import TINY_MODEL, Bench, Figures, Row
 
 LENGTH = 64
+RUNS = {"fp32": "train.reduce_dtype=fp32", "bf16": "train.reduce_dtype=bf16", "control": "train.micro_batch=2"}
 RECIPE = """kind: pretrain
 model: {{config: config.json}}
 data: {{train: [{{path: shards}}], sequence_length: {length}}}
@@ -15,8 +19,8 @@ train:
   steps: {steps}
   global_batch: 8
   micro_batch: 1
-  optimizer: {{lr: 2.0e-3}}
-  schedule: {{warmup_steps: {warmup}}}
+  optimizer: {{lr: 3.0e-4}}
+  schedule: {{warmup_steps: {warmup}, micro_steps: 1}}
   precision: fp32
   ignore_index: 511
   validate_every: 0
@@ -34,12 +38,14 @@ def measure(bench: Bench, steps: int) -> Figures:
     recipe = work / "recipe.yaml"
     recipe.write_text(RECIPE.format(length=LENGTH, steps=steps, warmup=steps // 10), encoding="utf-8")
     losses = {}
-    for dtype in ("fp32", "bf16"):
-        bench.run("train", recipe, "--dir", work / dtype, "--workers=1", f"--set=train.reduce_dtype={dtype}")
-        lines = (work / dtype / "metrics.jsonl").read_text(encoding="utf-8").splitlines()
+    for name, setting in RUNS.items():
+        bench.run("train", recipe, "--dir", work / name, "--workers=1", f"--set={setting}")
+        lines = (work / name / "metrics.jsonl").read_text(encoding="utf-8").splitlines()
         last_tenth = lines[-max(1, steps // 10) :]
-        losses[f"{dtype}_loss"] = statistics.mean(json.loads(line)["loss"] for line in last_tenth)
-    return losses | {"difference_percent": 100 * abs(losses["bf16_loss"] / losses["fp32_loss"] - 1)}
+        losses[f"{name}_loss"] = statistics.mean(json.loads(line)["loss"] for line in last_tenth)
+    return losses | {
+        f"{name}_percent": 100 * (losses[f"{name}_loss"] / losses["fp32_loss"] - 1) for name in ("bf16", "control")
+    }
 
 
 def compute(_small: Figures, _large: Figures) -> Figures:

@@ -71,6 +71,13 @@ class ApartDeviceTest {
         checkSame(setup(variant, precision), ApartDeviceTest::roots);
     }
 
+    @Test
+    void shouldReplayBf16SumsAlike() {
+        RunSetup plain = setup("softmoe_v3_senet", TrainSpec.Precision.BF16_MIXED);
+        TrainSpec train = plain.train().withReduceDtype(TrainSpec.ReduceDtype.BF16);
+        checkSame(new RunSetup(plain.run(), plain.model(), train, LENGTH, "", "", 1000, 0), ApartDeviceTest::train);
+    }
+
     /** On a GPU the memory of roots is locked until the run ends, so each new root would stay. */
     @Test
     void shouldReuseTheHostMemoryOfRootsWhenWorkersComeAndGo() {
