@@ -285,6 +285,17 @@ public enum ReasonCode {
     PROTOCOL_UNNUMBERED("{0} speaks protocol {1}, and the cluster one from before there were numbers: run the same"
             + " version of steel on both machines (steel version)"),
 
+    // The mirror in object storage
+    MIRROR_COPIED("the checkpoint is in {0}"),
+    MIRROR_RETRIED("the mirror {0} cannot be updated: {1}. Training continues, and the upload is retried"),
+    MIRROR_WORKS("the mirror {0} works again"),
+    MIRROR_FINISHING("the run ends when its last checkpoint is in {0}"),
+    MIRROR_LEFT_BEHIND(
+            "the run has ended, but the mirror {0} cannot be updated: {1}. Keep its folder, and catch up with: steel checkpoint mirror {2}"),
+    MIRROR_WATCHED("checking that no other run is writing to {0}"),
+    MIRROR_RESTORING("restoring the run from {0}: {1} so far"),
+    MIRROR_RESTORED("step {0} was restored from {1}"),
+
     // Workers that may still hold the training state
     AWAITS_HOLDERS("the run waits up to {0} s for {1}, which may hold the state of step {2}; after that"
             + " the run rolls back"),

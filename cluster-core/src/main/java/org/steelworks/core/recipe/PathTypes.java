@@ -172,4 +172,35 @@ final class PathTypes {
     static ValueType operators() {
         return new PathText(false, PrepareSpec.BUILT_IN);
     }
+
+    /** A folder in object storage that the job writes to, or null. */
+    record StorageUrl() implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws WrongValue {
+            if (value instanceof Scalar scalar && scalar.text() == null) {
+                return null;
+            }
+            String text = scalar(value);
+            try {
+                return S3Url.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new WrongValue(value.place(), S3Url.isUrl(text) ? "is " + e.getMessage() : "is not an S3 URL");
+            }
+        }
+
+        @Override
+        public String allowed() {
+            return "s3://BUCKET/PREFIX or null";
+        }
+
+        @Override
+        public String write(Object value) {
+            return value == null ? "null" : quoted(value.toString());
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return text(true);
+        }
+    }
 }

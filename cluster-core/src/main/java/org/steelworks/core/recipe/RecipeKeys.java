@@ -62,6 +62,7 @@ final class RecipeKeys {
             "data.thinking",
             "checkpoint.every_minutes",
             "checkpoint.keep_every",
+            "checkpoint.mirror",
             "train.reduce_dtype",
             "train.skip_samples",
             "fork.run",

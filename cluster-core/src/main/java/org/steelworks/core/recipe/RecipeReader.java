@@ -6,6 +6,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -15,6 +16,7 @@ import org.steelworks.core.hub.HubUse;
 import org.steelworks.core.recipe.RecipeProblem.Code;
 import org.steelworks.core.recipe.YamlValue.Place;
 import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ForkSpec;
@@ -148,6 +150,7 @@ public final class RecipeReader {
             int number = stages.size() + 1;
             try {
                 Recipe read = stage(source(stage, name, folder), number, folder, overrides.ofStage(number), before);
+                requireOwnMirror(read, stages);
                 stages.add(read);
                 before = read.spec().kind().trains() ? read.spec().model().spec() : before;
             } catch (RecipeException e) {
@@ -156,6 +159,51 @@ public final class RecipeReader {
             }
         }
         return stages;
+    }
+
+    private static void requireOwnMirror(Recipe stage, List<Recipe> earlier) {
+        String key = "checkpoint.mirror";
+        String mirror = Setting.texts(stage.settings()).getOrDefault(key, "null");
+        if (!mirror.equals("null")
+                && earlier.stream()
+                        .anyMatch(other ->
+                                mirror.equals(Setting.texts(other.settings()).get(key)))) {
+            throw new RecipeException(List.of(new RecipeProblem(
+                    Code.CONTRADICTION,
+                    stage.place(key),
+                    key,
+                    "an earlier stage has the same mirror",
+                    "Give each stage its own")));
+        }
+    }
+
+    /**
+     * Where a recipe, or each of its training stages, saves, by run folder. Opens no model and asks no hub.
+     *
+     * @throws RecipeException when the text is refused
+     */
+    public static Map<Path, CheckpointSpec> checkpoints(Path file, Overrides overrides, Path dir) {
+        String name = file.toString();
+        Path folder = file.toAbsolutePath().normalize().getParent();
+        RecipeValues values = values(parsed(text(file), name), name, folder, overrides, false);
+        if (values.kind() != RunKind.PIPELINE) {
+            return values.kind().trains() ? Map.of(dir, TrainingSpecs.checkpoint(values)) : Map.of();
+        }
+        Map<Path, CheckpointSpec> runs = new LinkedHashMap<>();
+        List<?> stages = (List<?>) values.get(RecipeKeys.STAGES);
+        for (int number = 1; number <= stages.size(); number++) {
+            try {
+                Source source = source((YamlValue) stages.get(number - 1), name, folder);
+                RecipeValues stage = values(
+                        source.root(), source.name(), source.folder(), overrides.ofStage(number), !runs.isEmpty());
+                if (stage.kind().trains()) {
+                    runs.put(dir.resolve(number + "-" + stage.kind().key()), TrainingSpecs.checkpoint(stage));
+                }
+            } catch (RecipeException e) {
+                throw ofStage(number, e);
+            }
+        }
+        return runs;
     }
 
     static RecipeException ofStage(int number, RecipeException refused) {

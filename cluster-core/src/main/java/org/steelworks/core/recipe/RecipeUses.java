@@ -116,6 +116,8 @@ public final class RecipeUses {
                                 .toList(),
                         ((List<?>) value).stream().map(String.class::cast).toList()));
             }
+        } else if (type instanceof PathTypes.StorageUrl) {
+            uses.add(new RecipeUse.Stored(name, (S3Url) value, true));
         } else if (value instanceof List<?> elements) {
             for (Object element : elements) {
                 if (element instanceof ShardSource shards) {

@@ -312,5 +312,11 @@ final class TrainingKeys {
                 TRAINING,
                 "Checkpoints at multiples of this step are never deleted; 0: none. It must be a multiple of"
                         + " checkpoint.every_steps, whose default it replaces.");
+        key(
+                "checkpoint.mirror",
+                new PathTypes.StorageUrl(),
+                builtIn(null),
+                TRAINING,
+                "Where checkpoints and all else that a resume needs are copied in the background. Each run needs its own.");
     }
 }

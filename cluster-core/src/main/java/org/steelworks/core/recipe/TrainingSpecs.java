@@ -4,6 +4,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.ledger.Mixture;
@@ -261,13 +262,14 @@ final class TrainingSpecs {
                 values.decimal("train.loss.logit_scale"));
     }
 
-    private static CheckpointSpec checkpoint(RecipeValues values) {
+    static CheckpointSpec checkpoint(RecipeValues values) {
         return new CheckpointSpec(
                 values.text("checkpoint.dir"),
                 values.whole("checkpoint.every_steps"),
                 values.decimal("checkpoint.every_minutes"),
                 values.count("checkpoint.keep"),
-                values.whole("checkpoint.keep_every"));
+                values.whole("checkpoint.keep_every"),
+                Objects.toString(values.get("checkpoint.mirror"), null));
     }
 
     static ForkSpec fork(RecipeValues values) {

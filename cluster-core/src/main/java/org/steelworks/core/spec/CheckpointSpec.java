@@ -8,14 +8,21 @@ package org.steelworks.core.spec;
  * @param everyMinutes time after which a checkpoint is saved between those; 0 for never
  * @param keep newest checkpoints kept
  * @param keepEvery checkpoints at multiples of this step are never deleted; 0 for none
+ * @param mirror the S3 URL to which the run is copied, or null
  */
-public record CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep, long keepEvery) {
+public record CheckpointSpec(
+        String dir, long everySteps, double everyMinutes, int keep, long keepEvery, String mirror) {
     public CheckpointSpec {
         if (everySteps < 1 || keep < 1) {
             throw new IllegalArgumentException(
                     "checkpoint.every_steps and checkpoint.keep must be at least 1, they are " + everySteps + " and "
                             + keep);
         }
+    }
+
+    /** Without a mirror. */
+    public CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep, long keepEvery) {
+        this(dir, everySteps, everyMinutes, keep, keepEvery, null);
     }
 
     /** {@link #everyMinutes} in nanoseconds. */

@@ -17,6 +17,7 @@ import org.steelworks.checkpoint.catalog.CheckpointSummary;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.StepArguments;
 import picocli.CommandLine.Command;
@@ -25,12 +26,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code steel checkpoint}: looks at checkpoints and changes nothing. */
+/** {@code steel checkpoint}: looks at checkpoints, and copies them to and from a mirror. */
 @Command(
         name = "checkpoint",
-        description = "List, verify, hash or inspect checkpoints.",
+        description = "List, verify, hash, inspect, mirror or restore checkpoints.",
         mixinStandardHelpOptions = true,
-        synopsisSubcommandLabel = "(ls|verify|hash|inspect)")
+        synopsisSubcommandLabel = "(ls|verify|hash|inspect|mirror|restore)")
 public final class CheckpointCommand implements Runnable {
     private static final String WHERE = "A checkpoint, a folder of checkpoints, or a run folder.";
 
@@ -40,7 +41,7 @@ public final class CheckpointCommand implements Runnable {
     @Override
     public void run() {
         throw new picocli.CommandLine.ParameterException(
-                spec.commandLine(), "missing subcommand: ls, verify, hash or inspect");
+                spec.commandLine(), "missing subcommand: ls, verify, hash, inspect, mirror or restore");
     }
 
     @Command(name = "ls", description = "List checkpoints, oldest first.", mixinStandardHelpOptions = true)
@@ -140,6 +141,35 @@ public final class CheckpointCommand implements Runnable {
         spec.commandLine()
                 .getOut()
                 .println(CheckpointSummary.of(find(dir, step)).toPrettyString());
+        return 0;
+    }
+
+    @Command(
+            name = "mirror",
+            description = "Bring the S3 mirror of a run that is not training up to date.",
+            mixinStandardHelpOptions = true)
+    int mirror(
+            @Parameters(paramLabel = "DIR", description = "Run folder.") Path dir,
+            @Option(
+                            names = "--to",
+                            paramLabel = "URL",
+                            description = "The mirror (default: the run's checkpoint.mirror).")
+                    String url)
+            throws IOException {
+        new ConsoleMirror(spec).catchUp(dir.toAbsolutePath().normalize(), url);
+        return 0;
+    }
+
+    @Command(
+            name = "restore",
+            description = "Download a run from its S3 mirror, without training it or changing the mirror.",
+            mixinStandardHelpOptions = true)
+    int restore(
+            @Parameters(paramLabel = "URL", description = "The run's checkpoint.mirror.") String url,
+            @Option(names = "--dir", required = true, paramLabel = "D", description = "New run folder.") Path dir,
+            @Option(names = "--all", description = "Also download the older checkpoints.") boolean all)
+            throws IOException {
+        new ConsoleMirror(spec).restore(S3Url.parse(url), dir.toAbsolutePath().normalize(), all);
         return 0;
     }
 

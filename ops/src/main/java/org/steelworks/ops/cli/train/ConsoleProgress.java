@@ -29,6 +29,10 @@ final class ConsoleProgress implements JobFollower.Listener {
             "data_steady",
             "network",
             "checkpoint_failed",
+            "mirrored",
+            "mirror_failed",
+            "mirror_recovered",
+            "restored",
             "data_added",
             "data_mixed",
             "feed",
@@ -47,6 +51,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     private long steps;
     private JsonNode last;
     private boolean began;
+    private boolean hadEvents;
 
     ConsoleProgress(StatusLine status) {
         this.status = status;
@@ -103,6 +108,7 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     @Override
     public void event(JsonNode event) {
+        hadEvents = true;
         String type = event.path("type").asText();
         if (!SHOWN.contains(type) || (type.equals("joined") && !began)) {
             return;
@@ -173,5 +179,10 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private String figure(String format, String key) {
         return String.format(Locale.ROOT, format, last.path(key).asDouble());
+    }
+
+    /** False for a job that had finished before. */
+    boolean hadEvents() {
+        return hadEvents;
     }
 }

@@ -138,7 +138,13 @@ public final class LocalTraining {
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
             TrainJob job = new TrainJob(node, text, recipe.spec().train().steps(), name, folder, slots);
-            return exitCode(command, job.runUntilSignal(new ConsoleProgress(status), status::say));
+            ConsoleProgress progress = new ConsoleProgress(status);
+            JobView end = job.runUntilSignal(progress, status::say);
+            String mirror = recipe.spec().checkpoint().mirror();
+            if (mirror != null && end.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
+                new ConsoleMirror(command).catchUpFinished(folder, mirror);
+            }
+            return exitCode(command, end);
         } catch (EndSignals.EndAsked asked) {
             command.commandLine().getErr().println("Interrupted; continue with --resume");
             return asked.exitCode();

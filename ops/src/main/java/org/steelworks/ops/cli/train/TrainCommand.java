@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.train;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,11 @@ public final class TrainCommand implements Callable<Integer> {
                     + " (train.optimizer.lr=3e-4); may be repeated.")
     private List<String> sets = new ArrayList<>();
 
-    @Option(names = "--resume", description = "Resume the run in the folder from its newest checkpoint.")
+    @Option(
+            names = "--resume",
+            description =
+                    "Resume the run in the folder from its newest checkpoint. An empty folder is first restored from"
+                            + " checkpoint.mirror.")
     private boolean resume;
 
     @Mixin
@@ -52,6 +57,9 @@ public final class TrainCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Path folder = dir.toAbsolutePath().normalize();
+        if (Files.isRegularFile(recipe)) {
+            new ConsoleMirror(spec).beforeTraining(recipe, sets, folder, resume);
+        }
         Recipe read = RecipeOptions.read(spec, recipe, sets, folder);
         if (read.spec().kind() == RunKind.PIPELINE) {
             PipelineStages stages = new PipelineStages(RecipeOptions.resuming(read, folder), folder);

@@ -85,7 +85,7 @@ public final class FolderLock implements Closeable {
     }
 
     /** Whether a live process, this one included, has the folder. Needs no right to write. */
-    static boolean isTaken(Path dir) throws IOException {
+    public static boolean isTaken(Path dir) throws IOException {
         Path file = dir.toRealPath().resolve(FILE);
         if (!Files.exists(file)) {
             return false;

@@ -18,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -86,6 +87,7 @@ public final class RunFiles implements RunPorts {
     private CheckpointSaves saves;
     private volatile Host host;
     private boolean closing;
+    private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
     /** The chapter whose steps are only replayed, or null. */
     private Chapter replayed;
 
@@ -535,12 +537,20 @@ public final class RunFiles implements RunPorts {
 
     // ---- the end
 
+    /** Starts other work once the folder is locked. Closing waits for its end, so that it may add events until then. */
+    public void whileOpen(Runnable start, Supplier<CompletionStage<Void>> finish) {
+        beforeClosing = finish;
+        var unused = opened.thenRun(start);
+    }
+
     @Override
     public CompletionStage<Done> close() {
         if (!closing) {
             closing = true;
-            thread.execute(this::closeFiles);
-            thread.shutdown();
+            var unused = beforeClosing.get().whenComplete((done, failure) -> {
+                thread.execute(this::closeFiles);
+                thread.shutdown();
+            });
         }
         return closed;
     }

@@ -145,6 +145,14 @@ public final class ShardTrust {
 
     // ---- checkpoints
 
+    /** The steps that the run in a folder may have to roll back to. It needs the newest checkpoint up to each. */
+    public static List<Long> rollbackSteps(Path dir) throws IOException {
+        ShardChecks checks = Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
+        return Stream.of(checks.fallback, checks.nextFallback, checks.trusted)
+                .filter(step -> step > 0)
+                .toList();
+    }
+
     /** Whether retention must keep the checkpoint of a step. Any thread. */
     boolean protects(long step) {
         return inDoubt || (reached < setup.steps() && fallbacks.contains(step));

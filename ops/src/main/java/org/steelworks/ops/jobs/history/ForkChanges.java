@@ -9,6 +9,7 @@ import java.util.Map;
 import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.Setting;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -35,6 +36,8 @@ final class ForkChanges {
     static Fork of(RecordedRun parent, Recipe recipe) throws IOException {
         ForkSpec fork = recipe.spec().fork();
         parent.requireStep(fork.step(), 0);
+        requireOwnMirror(
+                parent.spec().checkpoint().mirror(), recipe.spec().checkpoint().mirror());
         Recipe before = parent.recipeOf(fork.step());
         Map<String, String> old = Setting.texts(before.settings());
         List<Fork.Change> changes = new ArrayList<>();
@@ -94,6 +97,13 @@ final class ForkChanges {
                         warnings.add("the fork does not inherit the chapter that its parent began after step "
                                 + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
         return warnings;
+    }
+
+    private static void requireOwnMirror(String parent, String fork) {
+        if (parent != null && fork != null && S3Url.parse(parent).contains(S3Url.parse(fork))) {
+            throw new IllegalArgumentException("checkpoint.mirror " + fork
+                    + " is in the parent's mirror, which a fork never changes: choose another one");
+        }
     }
 
     private static void requireSkippable(TrainSpec train, TrainSpec before, long step) {

@@ -83,6 +83,9 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 "fork.step=" + step,
                 "fork.weights=" + weights(parent),
                 "checkpoint.dir=null"));
+        if (parent.spec().checkpoint().mirror() != null) {
+            options.add("checkpoint.mirror=null");
+        }
         options.addAll(cooldown > 0 ? cooldown(parent) : length(parent));
         sets.stream().filter(set -> !isMixture(set)).forEach(options::add);
         if (!skip.isEmpty()) {

@@ -341,6 +341,32 @@ public final class InputResolver {
                 follow(new RecipeUse.File(inner, purpose, file.path(), file.hub()));
             }
         }
+        keptInputs(key, run);
+    }
+
+    /**
+     * What the files of a run from a mirror lead to, apart from its recipe. The folder is moved after this check, so it may have no
+     * relative path that leaves it.
+     */
+    public void restoredRun(String key, Path run) {
+        for (Path copy : List.of(run.resolve(KeptInputs.START), run.resolve(KeptInputs.TOKENIZER))) {
+            if (PeftConfig.isIn(copy)) {
+                throw invalid(key, copy, "is an adapter, which no run keeps there");
+            }
+            if (Files.exists(copy)) {
+                checkpointBases(key, copy);
+            }
+        }
+        if (Files.exists(run.resolve(ROWS))
+                && json(key, run.resolve(ROWS)).findValuesAsText("folder").stream()
+                        .anyMatch(rows -> rows.contains(".."))) {
+            throw invalid(key, run.resolve(ROWS), "names rows outside its folder");
+        }
+        checkpointBases(key, run);
+        keptInputs(key, run);
+    }
+
+    private void keptInputs(String key, Path run) {
         if (Files.exists(run.resolve(ROWS))) {
             JsonNode made = json(key, run.resolve(ROWS));
             recordedModel(key, KeptInputs.start(run).orElse(recorded(made, "start")));

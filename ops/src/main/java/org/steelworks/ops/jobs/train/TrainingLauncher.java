@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -62,6 +63,7 @@ import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.jobs.files.ShardTrust;
 import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.jobs.history.PlanForkReplay;
+import org.steelworks.ops.jobs.inputs.InputCheck;
 import org.steelworks.ops.jobs.verify.ReplayStage;
 
 /**
@@ -110,6 +112,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final StashBuffer<Message> waiting;
     private final Executor blocking;
     private final JobTasks tasks;
+    private final JobMirror mirror;
     private final boolean newChapter;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
@@ -136,15 +139,20 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private boolean ended;
 
-    public static Behavior<RunCommand> launch(RunRequest request, Surroundings node) {
-        Behavior<Message> behavior = Behaviors.setup(
-                context -> Behaviors.withStash(STASHED, stash -> new TrainingLauncher(context, stash, request, node)));
+    /** @param restored judges a run that comes from the job's mirror; it gives null if the job may use any file */
+    public static Behavior<RunCommand> launch(RunRequest request, Surroundings node, Supplier<InputCheck> restored) {
+        Behavior<Message> behavior = Behaviors.setup(context ->
+                Behaviors.withStash(STASHED, stash -> new TrainingLauncher(context, stash, request, node, restored)));
         return Behaviors.transformMessages(
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Asked::new));
     }
 
     private TrainingLauncher(
-            ActorContext<Message> context, StashBuffer<Message> waiting, RunRequest request, Surroundings node) {
+            ActorContext<Message> context,
+            StashBuffer<Message> waiting,
+            RunRequest request,
+            Surroundings node,
+            Supplier<InputCheck> restored) {
         super(context);
         this.request = request;
         this.node = node;
@@ -152,10 +160,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.newChapter = request.newChapter()
                 || TrainingSettings.newChapter(context.getSystem().settings().config());
         this.tasks = new JobTasks(context.getSystem(), request);
+        this.mirror = new JobMirror(request, node.feeds().name());
         this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         context.pipeToSelf(
                 CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blocking)
-                        .thenCompose(caughtUp -> tasks.start(
+                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restored), blocking)
+                        .thenCompose(filled -> tasks.start(
                                 new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined())))
                         .thenCompose(prepared -> Futures.supply(blocking, () -> look(prepared))),
                 (looked, error) -> error == null ? looked : new Looked(null, null, null, error));
@@ -276,6 +286,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     /** Whoever still waits hears that nothing was changed; what was kept just now comes in when the run goes on. */
     private Behavior<Message> onPostStop() {
+        mirror.close();
         tasks.cancel();
         if (files != null) {
             // no coordinator has closed them if the run ended during a replay
@@ -471,7 +482,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunFolder folder = folder(book);
         RunAssignment assignment =
                 assignment(spec, folder, book.validationBatches()).withNewChapter(newChapter);
-        Consumer<RunNews> watchers = new RunLog(request.dir(), node.clock()).andThen(node.watcher());
+        Consumer<RunNews> watchers =
+                new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
                 book.shardSetup(feed.source().node(), feed.source().repaired()),
@@ -480,10 +492,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 watchers,
                 node.folderWait(),
                 node.copies().apply(request.dir()));
+        ActorRef<Message> self = getContext().getSelf();
+        ActorRef<RunUpdate> updates =
+                mirror.follow(files, getContext(), () -> self.tell(new Asked(new RunCommand.Stop())));
         coordinator = getContext()
                 .spawn(
                         ForkReplay.before(
-                                coordinator(assignment, files, request.replyTo()),
+                                coordinator(assignment, files, updates),
                                 opened.replay(),
                                 (stage, parent) -> replaying(stage, folder, watchers, parent),
                                 spec.train().steps(),

@@ -14,6 +14,7 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.ChildTasks;
 import org.steelworks.ops.jobs.hub.HubSettings;
+import org.steelworks.ops.jobs.inputs.InputCheck;
 import org.steelworks.ops.jobs.s3.S3Credentials;
 import org.steelworks.ops.jobs.upload.UploadSettings;
 import org.steelworks.ops.jobs.upload.UploadStore;
@@ -60,6 +61,15 @@ public final class Access {
         PathRule links =
                 new PathRule(readableFolders(owner, jobFolders(listed.reads().stream())), closed(settings.readRoots()));
         return new StartCheck(recipe, dir, new ListedAccess(listed, new ReadAccess(owner.name(), links)), hub);
+    }
+
+    /** Judges a run that a job restores from its mirror. Blocks on the disk. */
+    public InputCheck restoreCheck(Path dir, JobInputs inputs) {
+        JobInputs listed = inputs.with(dir);
+        Set<Path> readable = withTargets(settings.readRoots());
+        readable.addAll(jobFolders(listed.reads().stream()));
+        ReadAccess reads = new ReadAccess("", new PathRule(readable, closed(settings.readRoots())));
+        return new RestoredAccess(new ListedAccess(listed, reads), settings.s3ReadPrefixes());
     }
 
     /** Everything that a token may read in place. */

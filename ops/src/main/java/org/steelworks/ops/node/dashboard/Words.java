@@ -169,6 +169,7 @@ record Words(Language language) {
                             "expelled",
                             "failed",
                             "checkpoint_failed",
+                            "mirror_failed",
                             "non_finite",
                             "repeating",
                             "differs" -> "bad";
@@ -186,6 +187,9 @@ record Words(Language language) {
                             "stopping",
                             "stopped" -> "busy";
                     case "recovered",
+                            "mirrored",
+                            "mirror_recovered",
+                            "restored",
                             "checkpoint",
                             "joined",
                             "node_joined",

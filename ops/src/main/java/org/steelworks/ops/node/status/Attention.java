@@ -47,6 +47,7 @@ public record Attention(Kind kind, String subject, long sinceMs, List<String> wo
         DATA_SLOW(Severity.SOON),
         CONTROL_NODES_MISSING(Severity.SOON),
         CHECKPOINT_OLD(Severity.SOON),
+        MIRROR_BEHIND(Severity.SOON),
         DISK_LOW(Severity.SOON),
         SHARED_MEMORY_FULL(Severity.SOON),
         CLOCK_WRONG(Severity.SOON);

@@ -66,6 +66,7 @@ final class AttentionRule {
                         refused.job()));
         facts.slowWorkers().forEach(rule::slow);
         facts.jobs().forEach(rule::job);
+        facts.jobs().forEach(rule::mirror);
         rule.found.sort(Comparator.comparing(Attention::kind).thenComparingLong(Attention::sinceMs));
         return List.copyOf(rule.found);
     }
@@ -238,6 +239,13 @@ final class AttentionRule {
         if (late && job.state() == JobState.RUNNING && job.trains() && job.step() > run.checkpointStep()) {
             long since = run.checkpointMs() == 0 ? run.sinceMs() : run.checkpointMs();
             add(Kind.CHECKPOINT_OLD, job, since, Reason.NONE, job.step() - run.checkpointStep());
+        }
+    }
+
+    private void mirror(JobView job) {
+        FailingMirrors.Failure failure = facts.mirrors().get(job.id().value());
+        if (failure != null && (!job.state().ended() || now - job.changedMs() < FAILED_FOR_MS)) {
+            add(Kind.MIRROR_BEHIND, job, failure.sinceMs(), failure.reason());
         }
     }
 }

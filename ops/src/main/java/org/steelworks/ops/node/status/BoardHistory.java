@@ -23,6 +23,7 @@ final class BoardHistory {
     private final Map<String, Long> unreachable = new HashMap<>();
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
+    private final FailingMirrors mirrors = new FailingMirrors();
     private ClusterFacts.Scheduler scheduler;
 
     BoardHistory(long nowMs) {
@@ -37,19 +38,28 @@ final class BoardHistory {
     void job(JobView before, JobView job, long nowMs) {
         String id = job.id().value();
         if (job.state().ended()) {
-            forgetJob(id);
+            forgetRun(id);
         } else {
+            if (before != null && before.state().ended()) {
+                mirrors.forgetJob(id);
+            }
             runs.put(id, runs.getOrDefault(id, RunFacts.begun(nowMs)).seen(before, job, nowMs));
         }
     }
 
     void forgetJob(String id) {
+        mirrors.forgetJob(id);
+        forgetRun(id);
+    }
+
+    private void forgetRun(String id) {
         refusedWorkers.forgetJob(id);
         slowWorkers.forgetJob(id);
         runs.remove(id);
     }
 
     void event(RunEvent event) {
+        mirrors.happened(event);
         runs.computeIfPresent(event.job(), (job, facts) -> facts.happened(event));
         if (runs.containsKey(event.job())) {
             refusedWorkers.happened(event);
@@ -126,6 +136,7 @@ final class BoardHistory {
                 lately,
                 refusedWorkers.now(),
                 slowWorkers.now(),
+                mirrors.now(),
                 jobs,
                 runs);
     }

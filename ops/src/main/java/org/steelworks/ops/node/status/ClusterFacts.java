@@ -18,6 +18,7 @@ import org.steelworks.ops.jobs.machine.NodeFigures;
  * @param workerEnds by worker, ends of its process within {@link AttentionRule#RESTARTS_WITHIN_MS}
  * @param refusedWorkers whose workers runs go on without
  * @param slowWorkers that their runs wait for
+ * @param mirrors those that fail, by job
  * @param runs by job
  */
 record ClusterFacts(
@@ -31,6 +32,7 @@ record ClusterFacts(
         Map<String, Integer> workerEnds,
         List<RefusedWorkers.Refused> refusedWorkers,
         List<SlowWorkers.Slow> slowWorkers,
+        Map<String, FailingMirrors.Failure> mirrors,
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {
     /**

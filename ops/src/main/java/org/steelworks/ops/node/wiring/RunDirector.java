@@ -30,7 +30,11 @@ record RunDirector(TrainingLauncher.Surroundings surroundings, Access access, Ch
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
         return switch (request.recipe().spec().kind()) {
-            case PRETRAIN, SFT, DPO, GRPO -> TrainingLauncher.launch(request, surroundings);
+            case PRETRAIN, SFT, DPO, GRPO ->
+                TrainingLauncher.launch(
+                        request,
+                        surroundings,
+                        () -> request.inputs() == null ? null : access.restoreCheck(request.dir(), request.inputs()));
             case EVAL -> EvalJob.launch(request, surroundings.watcher(), surroundings.clock());
             case VERIFY -> VerifyJob.launch(request, surroundings.watcher(), surroundings.clock());
             case PIPELINE -> PipelineJob.launch(request, surroundings.watcher(), surroundings.clock());

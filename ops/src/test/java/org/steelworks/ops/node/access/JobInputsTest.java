@@ -86,6 +86,14 @@ class JobInputsTest {
     }
 
     @Test
+    void aMirrorNeedsAWritePrefix() {
+        assertThatThrownBy(() -> submit(
+                        "kind: sft\nmodel: {init: acme/base}\ndata: {train: [{path: rows}]}\ntrain: {global_batch: 1}\n"
+                                + "checkpoint: {mirror: 's3://corpus/open/run'}"))
+                .hasMessageContainingAll("checkpoint.mirror", "may not write to s3://corpus/open/run");
+    }
+
+    @Test
     void aBaseIsNeverTakenFromTheWorkingFolder() throws IOException {
         assertThat(Path.of("src")).isDirectory();
         for (String name : List.of("./src", "./absent")) {

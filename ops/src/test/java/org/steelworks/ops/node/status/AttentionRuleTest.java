@@ -55,6 +55,23 @@ class AttentionRuleTest {
     }
 
     @Test
+    void shouldNameAFailingMirrorUntilItRecoversOrForADayAfterTheEnd() {
+        job(0, JobState.RUNNING, "", 5);
+        event(SECOND, "mirror_failed", 5L, "no answer");
+        assertThat(at(MINUTE))
+                .extracting(Attention::kind, one -> one.detail().english())
+                .containsExactly(tuple(Kind.MIRROR_BEHIND, "no answer"));
+
+        event(MINUTE, "mirror_recovered", 5L, "");
+        assertThat(at(MINUTE)).isEmpty();
+
+        event(MINUTE, "mirror_failed", 5L, "no answer");
+        job(MINUTE, JobState.SUCCEEDED, "", 5);
+        assertThat(at(60 * MINUTE)).extracting(Attention::kind).containsExactly(Kind.MIRROR_BEHIND);
+        assertThat(at(25 * 60 * MINUTE)).isEmpty();
+    }
+
+    @Test
     void shouldNameANodeThatIsNotLetInAndWhy() {
         refused = List.of(new JoinRefusals.Refusal("gpu-2", Reason.plain("it speaks protocol 2.1"), START, 0));
 

@@ -1,0 +1,152 @@
+package org.steelworks.ops.cli.train;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.jobs.files.FolderLock;
+import org.steelworks.ops.jobs.files.FolderRecipe;
+import org.steelworks.ops.jobs.files.RunFolder;
+import org.steelworks.ops.jobs.mirror.Mirror;
+import org.steelworks.ops.jobs.mirror.MirrorConflict;
+import org.steelworks.ops.jobs.mirror.MirrorRestore;
+import org.steelworks.ops.jobs.mirror.MirrorWriter;
+import org.steelworks.ops.jobs.s3.S3Settings;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** What commands do with the mirror of a run that is not training. */
+record ConsoleMirror(CommandSpec command) {
+    /** In a resolved recipe, this is the first key of its section. */
+    private static final Pattern CHECKPOINT_DIR = Pattern.compile("(?m)^(checkpoint:\n  dir: ).*");
+
+    /**
+     * Restores the run, or the stages of the pipeline, that a new folder resumes. Otherwise it checks that the mirrors are free. This
+     * precedes reading the recipe, whose model and parent may exist only in the mirror.
+     */
+    void beforeTraining(Path recipe, List<String> sets, Path folder, boolean resume) throws IOException {
+        Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(sets, System.getenv()), folder);
+        if (runs.keySet().stream().anyMatch(KeptInputs::hasBegun)) {
+            return;
+        }
+        for (Map.Entry<Path, CheckpointSpec> run : runs.entrySet()) {
+            Optional<Mirror> mirror = Mirror.of(run.getKey(), run.getValue());
+            if (mirror.isPresent()) {
+                prepare(mirror.get(), resume);
+            }
+        }
+    }
+
+    private void prepare(Mirror mirror, boolean resume) throws IOException {
+        try (MirrorRestore restore = new MirrorRestore(mirror, S3Settings.ofEnvironment());
+                StatusLine status = Invocation.of(command).status()) {
+            if (resume) {
+                restore.requireIdle(progress -> status.say(progress.english()));
+                status.say(restore.restore(false, progress -> show(status, progress))
+                        .map(Reason::english)
+                        .orElse("warning: " + mirror.url()
+                                + " holds no complete checkpoint, so the run starts from its beginning"));
+            } else if (restore.isReachable()) {
+                restore.requireUnused();
+            }
+        }
+    }
+
+    private static void show(StatusLine status, Reason progress) {
+        status.show(() -> new FittedLine().add(progress.english()));
+    }
+
+    /** Downloads a run with its checkpoints into one folder. */
+    void restore(S3Url url, Path dir, boolean all) throws IOException {
+        Mirror mirror = new Mirror(url, dir, dir.resolve(CheckpointLocation.FOLDER));
+        try (MirrorRestore restore = new MirrorRestore(mirror, S3Settings.ofEnvironment());
+                StatusLine status = Invocation.of(command).status()) {
+            Optional<Reason> restored = restore.restore(all, new MirrorRestore.Listener() {
+                @Override
+                public void progress(Reason progress) {
+                    show(status, progress);
+                }
+
+                @Override
+                public void checkRecipe(Path staged) throws IOException {
+                    String recorded = FolderRecipe.recorded(staged);
+                    String keys = recorded.substring(recorded.indexOf('\n') + 1);
+                    FolderRecipe.replace(staged, CHECKPOINT_DIR.matcher(keys).replaceFirst("$1null"));
+                }
+            });
+            status.say(restored.orElseThrow(
+                            () -> new CommandFailure(
+                                    CommandFailure.NOT_FOUND,
+                                    url
+                                            + " holds no complete checkpoint: give the checkpoint.mirror of a run that has saved one"))
+                    .english());
+        }
+    }
+
+    /** @param url replaces the mirror in the run's recipe, unless it is null */
+    void catchUp(Path dir, String url) throws IOException {
+        Path recipe = dir.resolve(RunFolder.RECIPE);
+        List<String> sets = url == null
+                ? List.of()
+                : List.of(
+                        "checkpoint.mirror=" + TextNode.valueOf(S3Url.parse(url).toString()));
+        CheckpointSpec spec = Files.isRegularFile(recipe)
+                ? RecipeReader.checkpoints(recipe, new Overrides(sets, Map.of()), dir)
+                        .get(dir)
+                : null;
+        if (spec == null) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND, dir + " holds no run: name the folder of a training run");
+        }
+        Mirror mirror = Mirror.of(dir, spec)
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE, "the run in " + dir + " has no checkpoint.mirror: name one with --to"));
+        if (FolderLock.isTaken(dir)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "the run in " + dir + " is active, and updates its own mirror: wait for its end, or stop it first");
+        }
+        PrintWriter err = command.commandLine().getErr();
+        try (FolderLock lock = FolderLock.borrow(dir);
+                MirrorWriter writer = new MirrorWriter(mirror, spec, S3Settings.ofEnvironment(), "", 0)) {
+            long newest = writer.catchUp(step -> err.println("  step " + step + " is mirrored"));
+            writer.release();
+            err.println(
+                    newest == 0
+                            ? dir + " has no checkpoint to mirror"
+                            : "The mirror " + mirror.url() + " is up to date at step " + newest);
+        }
+    }
+
+    /** A finished job does not start again, so its command updates the mirror. A failure must not keep later stages from training. */
+    void catchUpFinished(Path dir, String url) throws MirrorConflict {
+        try {
+            catchUp(dir, url);
+        } catch (MirrorConflict e) {
+            throw e;
+        } catch (IOException e) {
+            command.commandLine()
+                    .getErr()
+                    .println("warning: "
+                            + ReasonCode.MIRROR_LEFT_BEHIND
+                                    .of(url, e.getMessage(), dir + " --to " + url)
+                                    .english());
+        }
+    }
+}

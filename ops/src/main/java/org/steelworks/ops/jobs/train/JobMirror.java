@@ -1,0 +1,79 @@
+package org.steelworks.ops.jobs.train;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.recipe.KeptInputs;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.jobs.child.JobTasks;
+import org.steelworks.ops.jobs.files.RunFiles;
+import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.jobs.inputs.InputCheck;
+import org.steelworks.ops.jobs.mirror.Mirror;
+import org.steelworks.ops.jobs.mirror.MirrorWriter;
+import org.steelworks.ops.jobs.mirror.RestoreRun;
+import org.steelworks.ops.jobs.mirror.RunMirror;
+import org.steelworks.ops.jobs.s3.S3Settings;
+
+/** Connects a training job to its {@code checkpoint.mirror}. Without one, it does nothing. */
+final class JobMirror implements Consumer<RunNews> {
+    private final RunRequest request;
+    private final Optional<Mirror> place;
+    private final Optional<RunMirror> mirror;
+    private volatile Reason restored = Reason.NONE;
+
+    JobMirror(RunRequest request, String node) {
+        CheckpointSpec spec = request.recipe().spec().checkpoint();
+        this.request = request;
+        this.place = Mirror.of(request.dir(), spec);
+        this.mirror = place.map(to ->
+                new RunMirror(to, () -> new MirrorWriter(to, spec, S3Settings.ofEnvironment(), node, request.fence())));
+    }
+
+    /**
+     * Restores a run that has not begun in its folder. Blocks on the disk.
+     *
+     * @param access gives {@link RestoreRun#access}
+     */
+    CompletionStage<Void> restore(JobTasks tasks, Supplier<InputCheck> access) {
+        if (place.isEmpty() || KeptInputs.hasBegun(request.dir())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return tasks.start(new RestoreRun(place.get(), request.recipe().resolvedYaml(), access.get()))
+                .thenAccept(result -> restored = result);
+    }
+
+    /** Mirrors the files while they are open. Returns where the run's coordinator sends its updates. */
+    ActorRef<RunUpdate> follow(RunFiles files, ActorContext<?> context, Runnable stopRun) {
+        if (mirror.isEmpty()) {
+            return request.replyTo();
+        }
+        RunMirror running = mirror.get();
+        if (!restored.isEmpty()) {
+            files.event(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, restored));
+        }
+        files.whileOpen(() -> running.start(files::event, stopRun), running::finish);
+        return context.spawnAnonymous(Behaviors.receiveMessage(update -> {
+            request.replyTo().tell(running.outcome(update));
+            return Behaviors.same();
+        }));
+    }
+
+    @Override
+    public void accept(RunNews news) {
+        mirror.ifPresent(running -> running.accept(news));
+    }
+
+    void close() {
+        mirror.ifPresent(RunMirror::close);
+    }
+}

@@ -1,0 +1,56 @@
+package org.steelworks.ops.node.access;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.s3.S3Cache;
+import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.jobs.inputs.Input;
+import org.steelworks.ops.jobs.inputs.InputCheck;
+
+/**
+ * Judges what the files of a restored run lead to. Data that was added to the run is not among the job's listed inputs, so the read roots
+ * and prefixes count too.
+ */
+record RestoredAccess(ListedAccess job, List<S3Url> prefixes) implements InputCheck {
+    @Override
+    public void require(Input input) {
+        if (input instanceof Input.Read read) {
+            Optional<HubName> model = HubName.ofSnapshot(read.path()).filter(name -> Files.notExists(read.path()));
+            Optional<S3Url> url = S3Cache.ofProcess().url(read.path());
+            if (url.isPresent()) {
+                require(new Input.Stored(read.key(), url.get(), false));
+            } else if (model.isPresent()) {
+                // the hub cache of the old machine had another path
+                job.require(new Input.HubModel(read.key(), model.get()));
+            } else if (!job.links().allows(read.path())) {
+                throw refused(input, read.path(), AccessSettings.READ_ROOTS);
+            }
+        } else if (input instanceof Input.Stored stored && !stored.writes()) {
+            if (prefixes.stream().noneMatch(prefix -> prefix.contains(stored.url()))) {
+                throw refused(input, stored.url(), AccessSettings.S3_READ_PREFIXES);
+            }
+        } else {
+            job.require(input);
+        }
+    }
+
+    private static AccessRefused refused(Input input, Object place, String setting) {
+        return new AccessRefused(
+                AccessRefused.Kind.FORBIDDEN,
+                input.key() + ": the run in the mirror uses " + place
+                        + ", which this job may not read: ask an administrator to add it to " + setting,
+                "Then resume the job");
+    }
+
+    @Override
+    public boolean mayProbe(Path path) {
+        return job.links().allows(path);
+    }
+
+    /** The job reports a missing file if it needs it. */
+    @Override
+    public void missing(String key, Path path) {}
+}

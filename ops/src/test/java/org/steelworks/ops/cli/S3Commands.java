@@ -1,0 +1,44 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Runs commands in processes of their own, because environment variables choose the S3 server.
+ *
+ * @param dir for their output and caches
+ */
+record S3Commands(Map<String, String> server, Path dir) {
+    String ok(Object... arguments) throws IOException, InterruptedException {
+        return run(true, arguments);
+    }
+
+    String refused(Object... arguments) throws IOException, InterruptedException {
+        return run(false, arguments);
+    }
+
+    private String run(boolean succeeds, Object... arguments) throws IOException, InterruptedException {
+        Path log = dir.resolve("command.log");
+        ProcessBuilder command = SteelProcess.builder(LabRun.SMALL, List.of(arguments));
+        command.environment().putAll(server);
+        command.environment()
+                .putAll(Map.of(
+                        "AWS_MAX_ATTEMPTS",
+                        "2",
+                        "STEEL_S3_CACHE",
+                        dir.resolve("cache").toString()));
+        Process process =
+                command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        try {
+            assertThat(process.waitFor() == 0).as("%s", Files.readString(log)).isEqualTo(succeeds);
+        } finally {
+            SteelProcess.kill(process);
+        }
+        return Files.readString(log);
+    }
+}
