@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -63,16 +64,22 @@ final class Heartbeat implements AutoCloseable {
     private boolean isAlive() throws IOException {
         Optional<String> first = etag();
         for (int beat = 0; first.isPresent() && beat < MISSED_BEATS; beat++) {
-            try {
-                Thread.sleep(every.toMillis());
-            } catch (InterruptedException e) {
-                throw interrupted();
-            }
-            if (!etag().equals(first)) {
+            if (!etagAfterNextBeat().equals(first)) {
                 return true;
             }
         }
         return false;
+    }
+
+    private Optional<String> etagAfterNextBeat() throws IOException {
+        try {
+            return thread.schedule(this::etag, every.toMillis(), TimeUnit.MILLISECONDS)
+                    .get();
+        } catch (InterruptedException e) {
+            throw interrupted();
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause().getMessage(), e);
+        }
     }
 
     private Optional<String> etag() throws IOException {

@@ -52,7 +52,8 @@ class MirrorStorageTest {
     private static final CheckpointSpec KEEP_TWO = new CheckpointSpec(null, 10, 0, 2, 100, null);
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
     private static final S3Url BUCKET = S3Server.shared().newBucket();
-    private static final String RECIPE = "kind: sft\nmodel: {init: /gone}\ndata: {train: [{path: \"%s\"}]}\n";
+    private static final String RECIPE =
+            "kind: sft\nmodel: {init: /gone}\ntrain: {global_batch: 1}\ndata: {train: [{path: \"%s\"}]}\n";
 
     private final S3Url url = BUCKET.resolve(UUID.randomUUID().toString());
     private final S3Storage storage = S3Storage.open(S3Server.shared().settings());
