@@ -3,8 +3,11 @@ package org.steelworks.checkpoint.catalog;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.checkpoint.format.CheckpointFacts;
@@ -49,15 +52,30 @@ public record CheckpointCatalog(Store store) {
 
     /** All published folders, oldest first, with manifests read and file sizes checked. */
     public List<Listing> list() throws IOException {
-        List<Listing> listings = new ArrayList<>();
+        return publishedSteps().stream().map(this::look).toList();
+    }
+
+    /** The steps of all published folders. Reads no manifest. */
+    public NavigableSet<Long> publishedSteps() throws IOException {
+        NavigableSet<Long> steps = new TreeSet<>();
         for (String name : store.list("")) {
             Matcher matcher = PUBLISHED.matcher(name);
             if (matcher.matches()) {
-                listings.add(look(Long.parseLong(matcher.group(1)), name));
+                steps.add(Long.parseLong(matcher.group(1)));
             }
         }
-        listings.sort(Comparator.comparingLong(Listing::step));
-        return listings;
+        return steps;
+    }
+
+    /** The facts of the newest complete checkpoint that is wanted. Older manifests are not read, because each lists all shards. */
+    public Optional<CheckpointFacts> newest(Predicate<CheckpointFolder> wanted) throws IOException {
+        return publishedSteps().descendingSet().stream()
+                .map(this::look)
+                .filter(Listing::complete)
+                .map(Listing::checkpoint)
+                .filter(wanted)
+                .findFirst()
+                .map(checkpoint -> checkpoint.manifest().facts());
     }
 
     /**
@@ -69,8 +87,8 @@ public record CheckpointCatalog(Store store) {
     public CheckpointFolder open(long step) throws IOException {
         String folder = CheckpointFacts.folder(step);
         if (!store.exists(folder)) {
-            throw new NoSuchFileException(store.describe(folder) + ": does not exist; this folder holds the steps "
-                    + list().stream().map(Listing::step).toList());
+            throw new NoSuchFileException(
+                    store.describe(folder) + ": does not exist; this folder holds the steps " + publishedSteps());
         }
         return CheckpointFolder.open(store, folder);
     }
@@ -87,24 +105,20 @@ public record CheckpointCatalog(Store store) {
 
     /** The same, without reading a checkpoint that already has a verdict. */
     public Recovery recover(RecoveryRule.Wanted wanted, long last, CheckpointVerdicts verdicts) throws IOException {
-        List<Listing> listings =
-                list().stream().filter(listing -> listing.step() <= last).toList();
-        List<RecoveryRule.Candidate> candidates = new ArrayList<>();
-        listings.forEach(listing -> candidates.add(candidate(listing)));
-        while (true) {
-            RecoveryRule.Decision decision = RecoveryRule.decide(candidates, wanted);
-            if (decision instanceof RecoveryRule.Verify verify) {
-                int index = indexOf(listings, verify.step());
-                String fault = verdicts.fault(listings.get(index).checkpoint());
-                candidates.set(index, candidates.get(index).checked(fault));
-            } else if (decision instanceof RecoveryRule.Take take) {
-                CheckpointFolder taken =
-                        listings.get(indexOf(listings, take.step())).checkpoint();
-                return new Recovery(taken, take.exact(), false, take.reason());
-            } else {
-                return new Recovery(null, true, decision instanceof RecoveryRule.Lost, decision.reason());
+        List<RecoveryRule.Candidate> seen = new ArrayList<>();
+        for (long step : publishedSteps().headSet(last, true).descendingSet()) {
+            Listing listing = look(step);
+            RecoveryRule.Candidate candidate = candidate(listing);
+            if (RecoveryRule.decide(List.of(candidate), wanted) instanceof RecoveryRule.Verify) {
+                candidate = candidate.checked(verdicts.fault(listing.checkpoint()));
+            }
+            seen.add(candidate);
+            if (RecoveryRule.decide(seen, wanted) instanceof RecoveryRule.Take take) {
+                return new Recovery(listing.checkpoint(), take.exact(), false, take.reason());
             }
         }
+        RecoveryRule.Decision none = RecoveryRule.decide(seen, wanted);
+        return new Recovery(null, true, none instanceof RecoveryRule.Lost, none.reason());
     }
 
     /**
@@ -156,9 +170,9 @@ public record CheckpointCatalog(Store store) {
         }
     }
 
-    private Listing look(long step, String folder) {
+    private Listing look(long step) {
         try {
-            CheckpointFolder checkpoint = CheckpointFolder.open(store, folder);
+            CheckpointFolder checkpoint = CheckpointFolder.open(store, CheckpointFacts.folder(step));
             long said = checkpoint.manifest().facts().step();
             if (said != step) {
                 return new Listing(step, null, "its manifest is for step " + said);
@@ -177,21 +191,8 @@ public record CheckpointCatalog(Store store) {
         return RecoveryRule.Candidate.readable(listing.step(), facts.recipeDigest(), facts.fingerprint());
     }
 
-    private static int indexOf(List<Listing> listings, long step) {
-        for (int i = 0; i < listings.size(); i++) {
-            if (listings.get(i).step() == step) {
-                return i;
-            }
-        }
-        throw new IllegalStateException("step " + step + " is not listed");
-    }
-
     /** The step of the newest complete checkpoint; 0 if there is none. */
     public long newestStep() throws IOException {
-        return list().stream()
-                .filter(Listing::complete)
-                .mapToLong(Listing::step)
-                .max()
-                .orElse(0);
+        return newest(any -> true).map(CheckpointFacts::step).orElse(0L);
     }
 }

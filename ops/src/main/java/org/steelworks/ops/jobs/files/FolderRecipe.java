@@ -5,9 +5,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -38,14 +40,19 @@ public final class FolderRecipe {
      */
     public static void requireSame(RunFolder folder, RecipeReader recipes) throws IOException {
         String recorded = recorded(folder.dir());
-        List<CheckpointCatalog.Listing> checkpoints = checkpoints(folder.checkpoints());
         long steps = steps(folder.dir());
+        String digest = digestIn(steps > 0 ? recorded : "");
+        if (digest == null) {
+            digest = newest(folder.checkpoints())
+                    .map(CheckpointFacts::recipeDigest)
+                    .orElse(null);
+        }
         FolderRule.Found found = new FolderRule.Found(
                 folder.dir().toString(),
                 folder.checkpoints().toString(),
                 steps,
-                checkpoints.size(),
-                digest(steps > 0 ? recorded : "", checkpoints));
+                checkpoints(folder.checkpoints(), steps),
+                digest);
         String refusal = FolderRule.refusal(
                 found, folder.recipeDigest(), differences(folder.dir(), recorded, folder.resolvedRecipe(), recipes));
         if (refusal != null) {
@@ -71,11 +78,12 @@ public final class FolderRecipe {
     }
 
     private static String refusal(Path dir, String recorded, String resolved, RecipeReader recipes) throws IOException {
+        long steps = steps(dir);
         FolderRule.Found found = new FolderRule.Found(
                 dir.toString(),
                 dir.resolve("checkpoints").toString(),
-                steps(dir),
-                checkpoints(dir.resolve("checkpoints")).size(),
+                steps,
+                checkpoints(dir.resolve("checkpoints"), steps),
                 null);
         return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
     }
@@ -100,7 +108,7 @@ public final class FolderRecipe {
 
     /** The digest in the first line of a folder's recipe; null before the run has started. */
     public static String digest(Path dir) throws IOException {
-        return digest(recorded(dir), List.of());
+        return digestIn(recorded(dir));
     }
 
     /** The text of a folder's recipe; empty where it has none. */
@@ -109,13 +117,19 @@ public final class FolderRecipe {
         return Files.isRegularFile(file) ? Files.readString(file) : "";
     }
 
-    private static List<CheckpointCatalog.Listing> checkpoints(Path dir) throws IOException {
-        return Files.isDirectory(dir)
+    /** How many there are. Incomplete ones alone do not bind a folder to a recipe. */
+    private static int checkpoints(Path dir, long steps) throws IOException {
+        return Files.isDirectory(dir) && (steps > 0 || newest(dir).isPresent())
                 ? new CheckpointCatalog(new DirectoryStore(dir))
-                        .list().stream()
-                                .filter(CheckpointCatalog.Listing::complete)
-                                .toList()
-                : List.of();
+                        .publishedSteps()
+                        .size()
+                : 0;
+    }
+
+    private static Optional<CheckpointFacts> newest(Path checkpoints) throws IOException {
+        return Files.isDirectory(checkpoints)
+                ? new CheckpointCatalog(new DirectoryStore(checkpoints)).newest(any -> true)
+                : Optional.empty();
     }
 
     /**
@@ -139,20 +153,10 @@ public final class FolderRecipe {
         return Files.isDirectory(dir) ? StepLedgerReader.lastStep(new DirectoryStore(dir), "") : 0;
     }
 
-    /** What the recorded recipe's first line says, or else the newest checkpoint; null for neither. */
-    private static String digest(String recorded, List<CheckpointCatalog.Listing> checkpoints) {
+    /** What the recorded recipe's first line says, or null. */
+    private static String digestIn(String recorded) {
         Matcher first = DIGEST.matcher(recorded.lines().findFirst().orElse(""));
-        if (first.matches()) {
-            return first.group(1);
-        }
-        return checkpoints.isEmpty()
-                ? null
-                : checkpoints
-                        .get(checkpoints.size() - 1)
-                        .checkpoint()
-                        .manifest()
-                        .facts()
-                        .recipeDigest();
+        return first.matches() ? first.group(1) : null;
     }
 
     private static List<String> differences(Path dir, String recorded, String resolved, RecipeReader recipes) {

@@ -13,7 +13,7 @@ final class FolderRule {
      * @param folder of the run
      * @param checkpointFolder of its checkpoints
      * @param steps in its ledger
-     * @param checkpoints complete ones
+     * @param checkpoints published ones
      * @param digest of the recipe that they are of, or null where the folder does not say
      */
     record Found(String folder, String checkpointFolder, long steps, int checkpoints, String digest) {}

@@ -221,16 +221,10 @@ public final class RunFiles implements RunPorts {
      * step's.
      */
     private CheckpointFacts newestValid() throws IOException {
-        List<CheckpointCatalog.Listing> listings = catalog.list();
-        for (int i = listings.size() - 1; i >= 0; i--) {
-            CheckpointCatalog.Listing listing = listings.get(i);
-            boolean ours = listing.complete()
-                    && listing.checkpoint().manifest().facts().recipeDigest().equals(folder.recipeDigest());
-            if (ours && verdicts.fault(listing.checkpoint()) == null) {
-                return listing.checkpoint().manifest().facts();
-            }
-        }
-        return null;
+        return catalog.newest(checkpoint ->
+                        checkpoint.manifest().facts().recipeDigest().equals(folder.recipeDigest())
+                                && verdicts.fault(checkpoint) == null)
+                .orElse(null);
     }
 
     /** A list of additions that was lost or altered would give the steps to come other samples than those to be. */
