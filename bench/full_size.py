@@ -11,6 +11,7 @@ import argparse
 import importlib
 import json
 import pkgutil
+import signal
 import sys
 import traceback
 from pathlib import Path
@@ -42,6 +43,7 @@ def main() -> None:
     parser.add_argument("--scale", type=float, default=1, help="multiplies both sizes")
     parser.add_argument("--steel", type=Path, default=Path(__file__).parent.parent / "steel")
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that rows stop their nodes
     failed = []
     for name in options.only or names:
         bench = Bench(options.steel.resolve(), options.work.resolve() / name)
