@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.MediaDriverOwner;
@@ -68,6 +69,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     final List<Decision> decisions = new ArrayList<>();
 
     final List<String> events = new ArrayList<>();
+    /** What the run starts from. Any base has the initial weights. */
+    Base beginning = Base.initial();
+    /** Buckets that workers have read from the base. */
+    final AtomicInteger loads = new AtomicInteger();
+
     private boolean ended;
     private String failure;
 
@@ -234,7 +240,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
     }
 
-    private int buckets() {
+    int buckets() {
         return BucketPlan.of(ParameterTable.of(setup.model())).size();
     }
 
@@ -326,7 +332,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        inputs.add(() -> machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), System.nanoTime()));
+        inputs.add(() -> machine.onBaseFound(beginning, Reason.plain("the beginning"), System.nanoTime()));
     }
 
     @Override
@@ -378,6 +384,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             }
             ParameterTable table = ParameterTable.of(of.model());
             return (base, bucket, weights, moment, square) -> {
+                loads.incrementAndGet();
                 for (Parameter parameter : table.parameters()) {
                     if (parameter.vector() == bucket.vector()) {
                         ByteBuffer range = weights.slice((int) (parameter.offset() * Float.BYTES), (int)

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.example.PairSample;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
@@ -108,6 +109,20 @@ class WorkerEngineTest {
             assertThat(run.state()).isEqualTo(calm.state);
             assertThat(run.events)
                     .anyMatch(event -> event.contains("the new workers have received the training state"));
+        }
+    }
+
+    @Test
+    void shouldGiveTheSameBitsWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
+        RunSetup setup = setup(
+                FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
+        Result calm = run(setup, 1, ClusterSpec.ALL);
+        try (LocalRun run = LocalRun.overNetwork(setup, 4, 1, 2, Map.of())) {
+            run.beginning = Base.checkpoint(0, 0, "step-00000000");
+            run.runToEnd();
+
+            assertThat(new Result(run.decisions, run.state())).isEqualTo(calm);
+            assertThat(run.loads).as("by the two workers of one machine").hasValue(2 * run.buckets());
         }
     }
 
