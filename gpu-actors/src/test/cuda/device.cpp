@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
@@ -15,7 +16,7 @@ std::mutex device_mutex;
 thread_local long thread_launches = 0;
 
 // Never destroyed, because libtorch still calls the runtime while the process exits.
-Device& device() {
+Device& only_device() {
     static Device* const only = new Device;
     return *only;
 }
@@ -39,6 +40,10 @@ size_t Ranges::remove(const void* start) {
     return bytes;
 }
 
+size_t Ranges::size_around(const void* address) const {
+    return holds(address) ? std::prev(sizes.upper_bound(static_cast<const char*>(address)))->second : 0;
+}
+
 bool Ranges::holds(const void* start, size_t bytes) const {
     auto first = static_cast<const char*>(start);
     auto next = sizes.upper_bound(first);
@@ -49,6 +54,11 @@ bool Ranges::overlaps(const void* start, size_t bytes) const {
     auto first = static_cast<const char*>(start);
     auto next = sizes.upper_bound(first);
     return holds(start) || (next != sizes.end() && next->first < first + bytes);
+}
+
+size_t Device::free_bytes() const {
+    const size_t total = settings.card.memory_bytes;
+    return total - std::min(total, settings.foreign_bytes + allocated.bytes());
 }
 
 void Device::launched(Kernel& kernel, unsigned grid_x) {
@@ -63,7 +73,8 @@ void Device::launched(Kernel& kernel, unsigned grid_x) {
 }
 
 cudaError_t Device::poll_fault() {
-    std::string path = file_in_folder("fault-" + device_name());
+    const std::vector<std::string> names = visible_devices();
+    const std::string path = names.empty() ? "" : file_in_folder("fault-" + names[0]);
     int error = 0;
     long after = 0;
     if (!path.empty()) {
@@ -79,13 +90,11 @@ cudaError_t Device::poll_fault() {
 DeviceLock::DeviceLock() : guard(device_mutex) {}
 
 Device* DeviceLock::operator->() const {
-    return &device();
+    return &only_device();
 }
 
-std::string device_name() {
-    const char* visible = getenv("CUDA_VISIBLE_DEVICES");
-    std::string names = visible == nullptr ? "0" : visible;
-    return names.substr(0, names.find(','));
+int device_count() {
+    return DeviceLock()->poll_fault() == cudaErrorNoDevice ? 0 : static_cast<int>(visible_devices().size());
 }
 
 const char* error_text(int error) {
@@ -93,6 +102,10 @@ const char* error_text(int error) {
         case cudaErrorInvalidValue: return "invalid argument";
         case cudaErrorMemoryAllocation: return "out of memory";
         case cudaErrorInvalidConfiguration: return "invalid configuration argument";
+        case cudaErrorInsufficientDriver: return "CUDA driver version is insufficient for CUDA runtime version";
+        case cudaErrorNoKernelImageForDevice: return "no kernel image is available for execution on the device";
+        case cudaErrorDeviceUninitialized: return "invalid device context";
+        case cudaErrorInvalidDevice: return "invalid device ordinal";
         case cudaErrorNoDevice: return "no CUDA-capable device is detected";
         case cudaErrorECCUncorrectable: return "uncorrectable ECC error encountered";
         case cudaErrorIllegalAddress: return "an illegal memory access was encountered";
@@ -133,8 +146,17 @@ EXPORT void stand_in_reset_counters() {
 // libtorch reads the capability once, so a change reaches only code that asks the driver.
 EXPORT void stand_in_configure(int capability, size_t capacity) {
     DeviceLock device;
-    device->capability = capability;
-    device->capacity = capacity;
+    device->settings.card.capability = capability;
+    device->settings.card.memory_bytes = capacity;
+}
+
+// A tensor that is written while the stand-in only counts has undefined values afterwards.
+EXPORT void stand_in_set_computes(int computes) {
+    DeviceLock()->settings.computes = computes != 0;
+}
+
+EXPORT bool stand_in_computes() {
+    return DeviceLock()->settings.computes;
 }
 
 EXPORT void stand_in_count(const char* name, double amount) {

@@ -1,13 +1,4 @@
-// A stand-in for an NVIDIA GPU. It replaces the CUDA runtime, the driver and cuBLAS below the real CUDA build of
-// libtorch. It checks and counts calls, and computes nothing: every copy to the host delivers zeros.
-//
-// Environment:
-//   CUDA_VISIBLE_DEVICES  The device's name; an empty value means that there is no device.
-//   STAND_IN_FOLDER       The stand-in appends each kernel's name to kernels-PID there, at its first launch. A file
-//                         fault-DEVICE with "ERROR [LAUNCHES]" makes the device return that CUDA error, as soon as the
-//                         process has launched so many kernels.
-//
-// Tests in the same process use the stand_in_* functions of device.cpp.
+// The state of the stand-in for a GPU, which its runtime, driver and cuBLAS share. See README.md.
 #pragma once
 
 #include <cuda_runtime_api.h>
@@ -17,6 +8,9 @@
 #include <mutex>
 #include <string>
 
+#include "hooks.h"
+#include "settings.h"
+
 #define EXPORT extern "C" __attribute__((visibility("default")))
 
 // Address ranges that do not overlap.
@@ -25,6 +19,8 @@ public:
     void add(const void* start, size_t bytes);
     // The size of the range that began at start, or 0 if there was none.
     size_t remove(const void* start);
+    // The size of the range that holds this address, or 0 if there is none.
+    size_t size_around(const void* address) const;
     // Whether one range holds all of these bytes.
     bool holds(const void* start, size_t bytes = 1) const;
     bool overlaps(const void* start, size_t bytes) const;
@@ -43,8 +39,7 @@ struct Kernel {
 };
 
 struct Device {
-    int capability = 90;
-    size_t capacity = size_t{80} << 30;
+    Settings settings = read_settings();
     Ranges allocated;
     size_t peak = 0;
     // Host memory that the driver has locked for the caller, and memory that libtorch has allocated locked.
@@ -55,7 +50,7 @@ struct Device {
     long launches = 0;
     cudaError_t fault = cudaSuccess;
 
-    int multiprocessors() const { return capability == 90 ? 132 : 108; }
+    size_t free_bytes() const;
     void launched(Kernel& kernel, unsigned grid_x);
     // Reads the fault file, and returns the error that calls have to report from now on.
     cudaError_t poll_fault();
@@ -74,5 +69,6 @@ private:
 // As with a real driver, a thread has a context only after it has used the runtime.
 extern thread_local bool has_context;
 
-std::string device_name();
+// The number of visible devices. The driver lists them all, but a process computes only on the first.
+int device_count();
 const char* error_text(int error);

@@ -6,8 +6,12 @@
 #include "device.h"
 
 EXPORT CUresult cuInit(unsigned) {
-    int count;
-    return static_cast<CUresult>(cudaGetDeviceCount(&count));
+    return device_count() > 0 ? CUDA_SUCCESS : CUDA_ERROR_NO_DEVICE;
+}
+
+EXPORT CUresult cuDeviceGetCount(int* count) {
+    *count = device_count();
+    return cuInit(0);
 }
 
 EXPORT CUresult cuGetErrorString(CUresult error, const char** text) {
@@ -21,7 +25,7 @@ EXPORT CUresult cuDriverGetVersion(int* version) {
 
 EXPORT CUresult cuDeviceGet(CUdevice* device, int index) {
     *device = index;
-    return index == 0 ? cuInit(0) : CUDA_ERROR_INVALID_DEVICE;
+    return index == 0 || (index > 0 && index < device_count()) ? cuInit(0) : CUDA_ERROR_INVALID_DEVICE;
 }
 
 EXPORT CUresult cuDeviceGetName(char* name, int length, CUdevice) {
@@ -35,11 +39,11 @@ EXPORT CUresult cuDeviceGetAttribute(int* value, CUdevice_attribute attribute, C
 }
 
 EXPORT CUresult cuMemGetInfo_v2(size_t* free, size_t* total) {
-    return static_cast<CUresult>(cudaMemGetInfo(free, total));
+    return has_context ? static_cast<CUresult>(cudaMemGetInfo(free, total)) : CUDA_ERROR_INVALID_CONTEXT;
 }
 
 EXPORT CUresult cuDeviceTotalMem_v2(size_t* bytes, CUdevice) {
-    *bytes = DeviceLock()->capacity;
+    *bytes = DeviceLock()->settings.card.memory_bytes;
     return CUDA_SUCCESS;
 }
 
@@ -52,6 +56,27 @@ EXPORT CUresult cuDevicePrimaryCtxGetState(CUdevice, unsigned* flags, int* activ
 EXPORT CUresult cuCtxGetCurrent(CUcontext* context) {
     *context = reinterpret_cast<CUcontext>(&has_context);
     return CUDA_SUCCESS;
+}
+
+EXPORT CUresult cuDevicePrimaryCtxRetain(CUcontext* context, CUdevice) { return cuCtxGetCurrent(context); }
+EXPORT CUresult cuDevicePrimaryCtxRelease_v2(CUdevice) { return CUDA_SUCCESS; }
+
+EXPORT CUresult cuCtxSetCurrent(CUcontext context) {
+    has_context = context != nullptr;
+    return CUDA_SUCCESS;
+}
+
+// One level of the thread's stack of contexts.
+static thread_local bool had_context = false;
+
+EXPORT CUresult cuCtxPushCurrent_v2(CUcontext context) {
+    had_context = has_context;
+    return cuCtxSetCurrent(context);
+}
+
+EXPORT CUresult cuCtxPopCurrent_v2(CUcontext* context) {
+    has_context = had_context;
+    return context == nullptr ? CUDA_SUCCESS : cuCtxGetCurrent(context);
 }
 
 EXPORT CUresult cuMemHostRegister_v2(void* start, size_t bytes, unsigned) {
@@ -75,8 +100,6 @@ EXPORT CUresult cuMemHostUnregister(void* start) {
     EXPORT CUresult unsupported_##name() asm(#name); \
     CUresult unsupported_##name() { return CUDA_ERROR_NOT_SUPPORTED; }
 
-UNSUPPORTED(cuCtxSetCurrent)
-UNSUPPORTED(cuDevicePrimaryCtxRetain)
 UNSUPPORTED(cuFuncGetAttribute)
 UNSUPPORTED(cuFuncSetAttribute)
 UNSUPPORTED(cuLaunchCooperativeKernel)

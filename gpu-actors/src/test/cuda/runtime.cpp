@@ -1,4 +1,5 @@
 // The part of the CUDA runtime that libtorch uses. Other functions reach the real runtime, which fails without a driver.
+#include <dlfcn.h>
 #include <sys/mman.h>
 
 #include <algorithm>
@@ -27,14 +28,17 @@ cudaError_t report(cudaError_t error) {
     return error;
 }
 
+Card card() {
+    return DeviceLock()->settings.card;
+}
+
 cudaDeviceProp properties() {
-    DeviceLock device;
     cudaDeviceProp p{};
     strcpy(p.name, "Stand-in");
-    p.major = device->capability / 10;
-    p.minor = device->capability % 10;
-    p.totalGlobalMem = device->capacity;
-    p.multiProcessorCount = device->multiprocessors();
+    p.major = card().capability / 10;
+    p.minor = card().capability % 10;
+    p.totalGlobalMem = card().memory_bytes;
+    p.multiProcessorCount = card().multiprocessors;
     p.warpSize = 32;
     p.maxThreadsPerBlock = p.maxThreadsDim[0] = p.maxThreadsDim[1] = 1024;
     p.maxThreadsDim[2] = 64;
@@ -44,7 +48,7 @@ cudaDeviceProp properties() {
     p.maxGridSize[1] = p.maxGridSize[2] = 65535;
     p.regsPerBlock = p.regsPerMultiprocessor = 65536;
     p.sharedMemPerBlock = 48 << 10;
-    p.sharedMemPerBlockOptin = (p.major == 9 ? 227 : p.major == 8 ? 163 : 64) << 10;
+    p.sharedMemPerBlockOptin = card().shared_bytes;
     p.sharedMemPerMultiprocessor = p.sharedMemPerBlockOptin + 1024;
     p.unifiedAddressing = 1;
     return p;
@@ -53,7 +57,26 @@ cudaDeviceProp properties() {
 bool can_launch(dim3 grid, dim3 block, size_t shared_bytes) {
     unsigned threads = block.x * block.y * block.z;
     return grid.x > 0 && grid.y > 0 && grid.z > 0 && grid.y <= 65535 && grid.z <= 65535 && threads > 0 &&
-           threads <= 1024 && shared_bytes <= 227 << 10;
+           threads <= 1024 && shared_bytes <= card().shared_bytes;
+}
+
+// Builds for CUDA versions before 12.8 have machine code up to compute capability 9.0.
+bool has_machine_code() {
+    return CUDART_VERSION >= 12080 || card().capability < 100;
+}
+
+size_t whole_pages(size_t bytes) {
+    constexpr size_t PAGE = 4096;
+    return (bytes + PAGE - 1) / PAGE * PAGE;
+}
+
+void replace_operators() {
+    void* library = dlopen("liboperators.so", RTLD_NOW);
+    void* replace = library == nullptr ? nullptr : dlsym(library, "stand_in_replace_operators");
+    if (replace == nullptr) {
+        stop_process(dlerror());
+    }
+    reinterpret_cast<void (*)()>(replace)();
 }
 
 }  // namespace
@@ -87,6 +110,9 @@ EXPORT cudaError_t cudaLaunchKernel(const void* function, dim3 grid, dim3 block,
     if (!can_launch(grid, block, shared)) {
         return report(cudaErrorInvalidConfiguration);
     }
+    if (!has_machine_code()) {
+        return report(cudaErrorNoKernelImageForDevice);
+    }
     DeviceLock device;
     device->launched(device->kernels[function], grid.x);
     return report(device->fault);
@@ -94,13 +120,16 @@ EXPORT cudaError_t cudaLaunchKernel(const void* function, dim3 grid, dim3 block,
 
 EXPORT cudaError_t cudaFuncGetAttributes(cudaFuncAttributes* attributes, const void*) {
     *attributes = {};
-    attributes->ptxVersion = attributes->binaryVersion = DeviceLock()->capability;
+    attributes->ptxVersion = attributes->binaryVersion = card().capability;
     attributes->maxThreadsPerBlock = 1024;
     attributes->numRegs = 32;
     return cudaSuccess;
 }
 
-EXPORT cudaError_t cudaFuncSetAttribute(const void*, cudaFuncAttribute, int) { return cudaSuccess; }
+EXPORT cudaError_t cudaFuncSetAttribute(const void*, cudaFuncAttribute attribute, int value) {
+    const bool is_shared_memory = attribute == cudaFuncAttributeMaxDynamicSharedMemorySize;
+    return report(is_shared_memory && size_t(value) > card().shared_bytes ? cudaErrorInvalidValue : cudaSuccess);
+}
 
 EXPORT cudaError_t cudaOccupancyMaxActiveBlocksPerMultiprocessorWithFlags(int* n, const void*, int, size_t, unsigned) {
     *n = 2;
@@ -110,11 +139,19 @@ EXPORT cudaError_t cudaOccupancyMaxActiveBlocksPerMultiprocessorWithFlags(int* n
 // ---- The device
 
 EXPORT cudaError_t cudaGetDeviceCount(int* count) {
-    *count = device_name().empty() || DeviceLock()->poll_fault() == cudaErrorNoDevice ? 0 : 1;
+    // A runtime works with every driver of its major version.
+    if (DeviceLock()->settings.driver_version / 1000 < CUDART_VERSION / 1000) {
+        *count = 0;
+        return cudaErrorInsufficientDriver;
+    }
+    *count = std::min(1, device_count());
     return *count == 0 ? cudaErrorNoDevice : cudaSuccess;
 }
 
+// libtorch first calls this between registering its operators and allocating its first CUDA tensor.
 EXPORT cudaError_t cudaGetDevice(int* index) {
+    static std::once_flag replaced;
+    std::call_once(replaced, replace_operators);
     *index = 0;
     return cudaSuccess;
 }
@@ -155,23 +192,28 @@ EXPORT cudaError_t cudaRuntimeGetVersion(int* version) {
     return cudaSuccess;
 }
 
-EXPORT cudaError_t cudaDriverGetVersion(int* version) { return cudaRuntimeGetVersion(version); }
+EXPORT cudaError_t cudaDriverGetVersion(int* version) {
+    *version = DeviceLock()->settings.driver_version;
+    return cudaSuccess;
+}
 
 // ---- Memory
 
-// Device memory can be neither read nor written: a host that touches it crashes, and a large model takes no memory.
+// An allocation has two halves. The caller gets the first, which is inaccessible, so a host that touches device memory
+// crashes. The second holds the values. It takes no host memory while the stand-in only counts.
 EXPORT cudaError_t cudaMalloc(void** start, size_t bytes) {
     has_context = true;
     DeviceLock device;
     if (device->poll_fault() != cudaSuccess) {
         return report(device->fault);
     }
-    if (device->allocated.bytes() + bytes > device->capacity) {
+    if (bytes > device->free_bytes()) {
         return report(cudaErrorMemoryAllocation);
     }
-    *start = mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (*start == MAP_FAILED) {
-        return report(cudaErrorMemoryAllocation);
+    *start = mmap(nullptr, 2 * whole_pages(bytes), PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (*start == MAP_FAILED || mprotect(*start, whole_pages(bytes), PROT_NONE) != 0) {
+        stop_process("the host cannot map " + std::to_string(bytes) + " bytes of device memory: " + strerror(errno));
     }
     device->allocated.add(*start, bytes);
     device->peak = std::max(device->peak, device->allocated.bytes());
@@ -184,13 +226,22 @@ EXPORT cudaError_t cudaFree(void* start) {
         return cudaSuccess;
     }
     size_t bytes = DeviceLock()->allocated.remove(start);
-    return report(bytes > 0 && munmap(start, bytes) == 0 ? cudaSuccess : cudaErrorInvalidValue);
+    return report(bytes > 0 && munmap(start, 2 * whole_pages(bytes)) == 0 ? cudaSuccess : cudaErrorInvalidValue);
+}
+
+EXPORT void* stand_in_values(const void* device_address) {
+    const size_t bytes = DeviceLock()->allocated.size_around(device_address);
+    if (bytes == 0) {
+        stop_process("a CUDA tensor points outside the allocated device memory");
+    }
+    return static_cast<char*>(const_cast<void*>(device_address)) + whole_pages(bytes);
 }
 
 EXPORT cudaError_t cudaMemGetInfo(size_t* free, size_t* total) {
+    has_context = true;
     DeviceLock device;
-    *total = device->capacity;
-    *free = *total - std::min(*total, device->allocated.bytes());
+    *total = device->settings.card.memory_bytes;
+    *free = device->free_bytes();
     return cudaSuccess;
 }
 
@@ -220,6 +271,7 @@ EXPORT cudaError_t cudaMemcpyAsync(void* to, const void* from, size_t bytes, cud
     bool locked = device->locked.holds(host, bytes) || device->staging.holds(host, bytes);
     device->counters[std::string(locked ? "locked" : "pageable") + (to_device ? " bytes up" : " bytes down")] += bytes;
     if (!to_device) {
+        // When the stand-in computes, the operator that copies delivers the values afterwards.
         memset(to, 0, bytes);
     }
     return report(device->fault);

@@ -9,8 +9,7 @@
 #include <string>
 #include <vector>
 
-extern "C" void stand_in_count(const char* name, double amount);
-extern "C" long stand_in_thread_launches();
+#include "hooks.h"
 
 namespace {
 

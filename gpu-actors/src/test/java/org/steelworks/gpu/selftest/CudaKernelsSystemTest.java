@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,8 +37,9 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The kernels on the CUDA build of libtorch and the stand-in for a GPU, which sees calls and memory, but no values. */
+/** The calls and the memory of the kernels, counted on the stand-in for a GPU. */
 @Tag("cuda")
+@ExtendWith(StandIn.OnlyCounting.class)
 class CudaKernelsSystemTest {
     private static final double GB = 1e9;
 

@@ -1,0 +1,17 @@
+// What the stand-in's driver offers to its two libraries that are loaded after libtorch.
+#pragma once
+
+#pragma GCC visibility push(default)
+extern "C" {
+
+bool stand_in_computes();
+
+// The readable address of the values that belong to an address in device memory.
+void* stand_in_values(const void* device_address);
+
+// How many kernels the calling thread has launched.
+long stand_in_thread_launches();
+
+void stand_in_count(const char* name, double amount);
+}
+#pragma GCC visibility pop

@@ -1,0 +1,82 @@
+#include "settings.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <map>
+#include <sstream>
+
+namespace {
+
+constexpr size_t KIB = 1024;
+constexpr size_t MIB = 1024 * KIB;
+constexpr size_t GIB = 1024 * MIB;
+
+std::string variable(const char* name, const std::string& otherwise) {
+    const char* value = getenv(name);
+    return value == nullptr ? otherwise : value;
+}
+
+bool is_number(const std::string& text, size_t max_digits) {
+    return !text.empty() && text.size() <= max_digits && text.find_first_not_of("0123456789") == std::string::npos;
+}
+
+size_t read_bytes(const char* name, size_t otherwise) {
+    const std::string mib = variable(name, std::to_string(otherwise / MIB));
+    if (!is_number(mib, 7)) {
+        stop_process(name + ("=" + mib) + " is invalid: give a number of MiB, such as 24576");
+    }
+    return std::stoul(mib) * MIB;
+}
+
+Card read_card() {
+    const std::map<std::string, Card> cards = {
+        {"t4", {75, 40, 64 * KIB, 15 * GIB}},     {"a100", {80, 108, 163 * KIB, 80 * GIB}},
+        {"4090", {89, 128, 99 * KIB, 24 * GIB}},  {"h800", {90, 132, 227 * KIB, 80 * GIB}},
+        {"5090", {120, 170, 99 * KIB, 32 * GIB}},
+    };
+    const std::string name = variable("STAND_IN_CARD", "h800");
+    if (cards.count(name) == 0) {
+        stop_process("STAND_IN_CARD=" + name + " is unknown: use t4, a100, 4090, h800 or 5090");
+    }
+    Card card = cards.at(name);
+    card.memory_bytes = read_bytes("STAND_IN_MIB", card.memory_bytes);
+    return card;
+}
+
+int read_driver_version() {
+    const std::string version = variable("STAND_IN_DRIVER", "12.6");
+    const size_t dot = version.find('.');
+    if (dot == std::string::npos || !is_number(version.substr(0, dot), 2) || !is_number(version.substr(dot + 1), 2)) {
+        stop_process("STAND_IN_DRIVER=" + version + " is invalid: give a CUDA version, such as 12.6");
+    }
+    return 1000 * std::stoi(version) + 10 * std::stoi(version.substr(dot + 1));
+}
+
+bool read_computes() {
+    const std::string mode = variable("STAND_IN_MODE", "compute");
+    if (mode != "compute" && mode != "count") {
+        stop_process("STAND_IN_MODE=" + mode + " is unknown: use compute or count");
+    }
+    return mode == "compute";
+}
+
+}  // namespace
+
+Settings read_settings() {
+    return {read_card(), read_bytes("STAND_IN_USED_MIB", 0), read_driver_version(), read_computes()};
+}
+
+std::vector<std::string> visible_devices() {
+    std::istringstream list(variable("CUDA_VISIBLE_DEVICES", "0"));
+    std::vector<std::string> names;
+    // CUDA ignores an invalid name, such as -1, and all names after it.
+    for (std::string name; std::getline(list, name, ',') && !name.empty() && name[0] != '-';) {
+        names.push_back(name);
+    }
+    return names;
+}
+
+void stop_process(const std::string& reason) {
+    fprintf(stderr, "stand-in: %s\n", reason.c_str());
+    _Exit(2);
+}

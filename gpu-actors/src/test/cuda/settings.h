@@ -1,0 +1,31 @@
+// The stand-in's settings, which come from the environment. README.md lists the variables.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+// libtorch chooses attention kernels by capability and shared memory.
+struct Card {
+    // 89 for 8.9
+    int capability;
+    int multiprocessors;
+    size_t shared_bytes;
+    size_t memory_bytes;
+};
+
+struct Settings {
+    Card card;
+    // Device memory that another program holds.
+    size_t foreign_bytes;
+    // The newest CUDA version that the driver supports: 12060 for 12.6.
+    int driver_version;
+    bool computes;
+};
+
+// Ends the process if a variable has an invalid value.
+Settings read_settings();
+
+std::vector<std::string> visible_devices();
+
+[[noreturn]] void stop_process(const std::string& reason);
