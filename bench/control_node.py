@@ -120,7 +120,7 @@ def busy(steel: str, inputs: Path, work: Path, rows: int, steps: int) -> dict[st
         os.environ["STEEL_TOKEN"] = run(steel, "token", "create", "--role", "submitter", "--name", "bench")
         parent = run(steel, "submit", recipe(inputs, 200, steps), "--follow")
         jobs = [
-            pool.submit(prepare, "ledger.jsonl", steel, "fork", parent, "--at", steps - 1),
+            pool.submit(prepare, f"checkpoints/step-{steps - 1:08d}", steel, "fork", parent, "--at", steps - 1),
             pool.submit(prepare, "examples/rows.json", steel, "submit", large),
         ]
         answers = []
