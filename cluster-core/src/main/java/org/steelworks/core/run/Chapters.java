@@ -51,18 +51,17 @@ final class Chapters {
     }
 
     /**
-     * Starts the rollback that the folder demands, and returns whether there is one. No worker has been admitted yet.
+     * Starts the rollback that the folder demands, if there is one. No worker has been admitted yet.
      *
      * @param fingerprint the chapter's, or that of the first worker if no checkpoint is left to say it
      */
-    boolean rollBackInherited(Fingerprint fingerprint) {
+    void rollBackInherited(Fingerprint fingerprint) {
         if (inherited == null) {
-            return false;
+            return;
         }
         chapter = new Chapter(chapter.number(), chapter.step(), fingerprint, chapter.differs());
         rollBack(inherited);
         inherited = null;
-        return true;
     }
 
     /** The folder decides, for it may come from elsewhere; the journal knows the fingerprint before there is a checkpoint. */

@@ -235,8 +235,10 @@ final class RunDriver implements CoordinatorPort {
 
     private void onHeard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
-            if (chapters.rollBackInherited(offered.fingerprint())) {
-                roster.letGo(slot, "the run rolls back first");
+            chapters.rollBackInherited(offered.fingerprint());
+            if (chapters.isTurning() && !machine.isRegistered(offered.member())) {
+                // it offers itself again when its slot is claimed again
+                roster.letGo(slot, "the run begins a new chapter first");
             } else {
                 roster.onOffered(slot, offered, durable > 0);
             }

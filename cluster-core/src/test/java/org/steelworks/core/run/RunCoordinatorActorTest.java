@@ -602,7 +602,8 @@ class RunCoordinatorActorTest {
         synchronized (disk) {
             disk.doubt = new Doubt(0, Reason.plain("a.bin is damaged"), List.of());
         }
-        launch(1, 1);
+        launch(2, 1);
+        worker(FINGERPRINT);
         worker(FINGERPRINT);
         awaitRunning(1);
         assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, "a.bin is damaged"));

@@ -17,8 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.MediaDriverOwner;
+import org.steelworks.core.frame.FrameRefusal;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.ShardEntry;
@@ -120,14 +122,19 @@ class ShardSupervisorActorTest {
                 worker);
     }
 
-    /** Whether this process has the shard in memory: proc(5). */
-    private boolean mapped() throws IOException {
-        return Files.readString(Path.of("/proc/self/maps"))
-                .contains(folder.resolve("data/a.bin").toString());
+    /** Whether this process has the shard open: proc(5). */
+    private boolean isOpen() throws IOException {
+        Path shard = folder.resolve("data/a.bin").toRealPath();
+        for (Path descriptor : Disk.list(Path.of("/proc/self/fd"))) {
+            if (descriptor.toFile().getCanonicalFile().toPath().equals(shard)) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    private void awaitUnmapped() {
-        Awaitility.await().atMost(PATIENCE).until(() -> !mapped());
+    private void awaitClosed() {
+        Awaitility.await().atMost(PATIENCE).until(() -> !isOpen());
     }
 
     @Test
@@ -156,10 +163,12 @@ class ShardSupervisorActorTest {
         assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, PATIENCE)
                         .reason())
                 .contains("already has other shards");
-        assertThat(mapped()).isTrue();
+        awaitClosed();
+        assertThat(Files.readString(Path.of("/proc/self/maps")))
+                .doesNotContain(folder.resolve("data").toString());
         supervisor.tell(new ShardSupervisor.Stop("the run is done"));
         probe.expectTerminated(supervisor, PATIENCE);
-        awaitUnmapped();
+        awaitClosed();
     }
 
     @Test
@@ -189,7 +198,7 @@ class ShardSupervisorActorTest {
                 .containsExactly(300, 301, 302, 303, 304, 305);
         supervisor.tell(new ShardSupervisor.Stop("the run is done"));
         probe.expectTerminated(supervisor, PATIENCE);
-        awaitUnmapped();
+        awaitClosed();
     }
 
     @Test
@@ -208,13 +217,19 @@ class ShardSupervisorActorTest {
         DataLedger ledger = ledger(open());
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
-        assertThat(mapped()).isTrue();
         kit.stop(supervisor, PATIENCE);
-        awaitUnmapped();
+        FeedStation.await(
+                "a refused request",
+                () -> {
+                    worker.ask(RUN, 1, 0, new LeafRange(0, 1), 1, 2);
+                    return agent.dataPlaneCounters().refused(FrameRefusal.OTHER_RUN) > 0;
+                },
+                worker);
+        awaitClosed();
         ActorRef<ShardSupervisor.Command> other = spawn();
         other.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
         kit.stop(other, PATIENCE);
-        awaitUnmapped();
+        awaitClosed();
     }
 
     @Test
@@ -289,6 +304,6 @@ class ShardSupervisorActorTest {
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
         supervisor.tell(new ShardSupervisor.Stop("not wanted any more"));
         probe.expectTerminated(supervisor, PATIENCE);
-        awaitUnmapped();
+        awaitClosed();
     }
 }

@@ -22,8 +22,8 @@ import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.s3.FetchInputs;
 
 /**
- * The data of a run, opened in this process for whoever reads its samples without a cluster. Opening reads every shard
- * once; call it on a blocking dispatcher. One thread. Close it once nobody reads blocks.
+ * The data of a run, opened in this process for whoever reads its samples without a cluster. Opening hashes new or
+ * changed shards; call it on a blocking dispatcher. One thread. Close it once nobody reads blocks.
  */
 public final class RunData implements AutoCloseable {
     private final RunDataState book;
