@@ -66,8 +66,10 @@ public record PreparePlan(
                 SizeWarnings.peakBytes(spec, units));
     }
 
-    /** The same plan with these operators in every set. Names, digests and model files stay. */
+    /** The same plan with these operators. Its sets must have one recipe; they then share its model files, which are checked once. */
     public PreparePlan withOperators(List<Operator> operators) {
+        OperatorRecipe first = spec.sets().get(0).recipe();
+        OperatorRecipe recipe = new OperatorRecipe(first.name(), operators, first.models());
         List<InputSet> sets = spec.sets().stream()
                 .map(set -> new InputSet(
                         set.name(),
@@ -75,8 +77,7 @@ public record PreparePlan(
                         set.format(),
                         set.textField(),
                         set.texts(),
-                        new OperatorRecipe(
-                                set.recipe().name(), operators, set.recipe().models()),
+                        recipe,
                         set.recipeDigest()))
                 .toList();
         PrepareSpec changed = new PrepareSpec(
