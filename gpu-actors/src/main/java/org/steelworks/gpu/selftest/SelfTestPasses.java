@@ -38,6 +38,9 @@ final class SelfTestPasses {
     /** A gradient with fewer elements may cancel to almost nothing, so it is compared together with the final gain's. */
     private static final int FEW_ELEMENTS = 64;
 
+    /** Far above every true gradient. */
+    private static final float OLD_GRADIENT = 1e6f;
+
     private static final String FINAL_GAIN = "model.norm.weight";
 
     private final SteelDecoder decoder;
@@ -107,8 +110,8 @@ final class SelfTestPasses {
         CausalLmLoss loss = new CausalLmLoss(0, TrainSpec.Loss.Normalize.MICRO_BATCH, 1e-4, 0.1, 0.9);
         MicroBatch whole = blocks(LENGTH);
         MicroBatch brief = blocks(PROMPT);
-        try (DeviceVectors leaf = decoder.gradientAlone();
-                DeviceVectors other = decoder.gradientAlone()) {
+        try (DeviceVectors leaf = usedGradient();
+                DeviceVectors other = usedGradient()) {
             train(brief, loss, new GradientTarget(leaf, false, 0.1));
             train(whole, loss, new GradientTarget(leaf, true, 1));
             train(brief, loss, new GradientTarget(other, false, 0.1));
@@ -121,10 +124,21 @@ final class SelfTestPasses {
     }
 
     private void examples() {
-        try (DeviceVectors sums = decoder.gradientAlone()) {
+        try (DeviceVectors sums = usedGradient()) {
             train(packedRows(), CausalLmLoss.plain(MicroBatch.NOT_LEARNT), new GradientTarget(sums, false, 1));
             keep(sums);
         }
+    }
+
+    /** Holds old values, as a gradient does after a run's first step. A pass that does not overwrite them fails. */
+    private DeviceVectors usedGradient() {
+        FlatVectors old = FlatVectors.zeros(decoder.table());
+        for (ByteBuffer vector : old.buffers()) {
+            while (vector.hasRemaining()) {
+                vector.putFloat(OLD_GRADIENT);
+            }
+        }
+        return decoder.bind(old);
     }
 
     private void train(MicroBatch batch, CausalLmLoss loss, GradientTarget target) {
@@ -151,7 +165,7 @@ final class SelfTestPasses {
                 return true;
             }
         };
-        try (DeviceVectors sums = decoder.gradientAlone()) {
+        try (DeviceVectors sums = usedGradient()) {
             GradientTarget target = new GradientTarget(sums, false, 1);
             decoder.forwardBackward(rows, weights, objective, target, 0, SectionListener.NONE, () -> false);
             keep(sums);

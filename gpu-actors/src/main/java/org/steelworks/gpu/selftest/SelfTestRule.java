@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ToDoubleBiFunction;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -16,6 +17,14 @@ public final class SelfTestRule {
     private static final double FP32_TOLERANCE = 1e-3;
     /** SelfTestTest shows that all the rounding of bf16 together stays below a third of this. */
     private static final double BF16_TOLERANCE = 0.15;
+    /**
+     * Rounding errors have random signs, so they hardly change a result's norm, while a wrong factor changes it in full.
+     * SelfTestTest shows that the rounding of bf16 stays below a third of this too.
+     */
+    static final double NORM_TOLERANCE = 0.075;
+
+    /** The largest relative deviation from the CPU, and the name of the result that has it. NaN counts as infinite. */
+    public record Deviation(double size, String result) {}
 
     /**
      * What the self-test found.
@@ -25,21 +34,33 @@ public final class SelfTestRule {
      * @param difference the largest distance between a result and the CPU's, relative to the length of the CPU's; NaN counts as
      *     infinite
      * @param furthest the name of that result
+     * @param norm the largest difference between the norm of a result and that of the CPU's
      */
-    public record Verdict(Digest128 digest, boolean repeatable, double difference, String furthest, double tolerance) {
+    public record Verdict(
+            Digest128 digest,
+            boolean repeatable,
+            double difference,
+            String furthest,
+            double tolerance,
+            Deviation norm) {
         /** What is wrong with the device; empty if it has passed. */
         public Optional<String> failure() {
             if (!repeatable) {
                 return Optional.of("two computations of the same input gave different bits");
             }
-            return difference <= tolerance
+            return excess('"' + furthest + '"', difference, tolerance)
+                    .or(() -> excess("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
+        }
+
+        private static Optional<String> excess(String subject, double found, double allowed) {
+            return found <= allowed
                     ? Optional.empty()
                     : Optional.of(String.format(
                             Locale.ROOT,
-                            "\"%s\" differs from the CPU's by %.1f %%, and at most %.1f %% is allowed",
-                            furthest,
-                            100 * difference,
-                            100 * tolerance));
+                            "%s differs from the CPU's by %.1f %%, and at most %.1f %% is allowed",
+                            subject,
+                            100 * found,
+                            100 * allowed));
         }
     }
 
@@ -51,29 +72,37 @@ public final class SelfTestRule {
             Map<String, float[]> second,
             Map<String, float[]> cpu,
             TrainSpec.Precision precision) {
-        double largest = -1;
-        String furthest = "";
-        for (Map.Entry<String, float[]> expected : cpu.entrySet()) {
-            double difference = difference(first.get(expected.getKey()), expected.getValue());
-            if (difference > largest) {
-                largest = difference;
-                furthest = expected.getKey();
-            }
-        }
+        Deviation distance = largest(first, cpu, SelfTestRule::distance);
+        Deviation norm = largest(first, cpu, (found, expected) -> Math.abs(norm(found) - norm(expected)));
         Digest128 digest = digest(first);
         double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
-        return new Verdict(digest, digest.equals(digest(second)), largest, furthest, tolerance);
+        return new Verdict(digest, digest.equals(digest(second)), distance.size, distance.result, tolerance, norm);
     }
 
-    private static double difference(float[] found, float[] expected) {
-        double distance = 0;
-        double length = 0;
-        for (int i = 0; i < expected.length; i++) {
-            distance += Math.pow((double) found[i] - expected[i], 2);
-            length += Math.pow(expected[i], 2);
+    private static Deviation largest(
+            Map<String, float[]> device, Map<String, float[]> cpu, ToDoubleBiFunction<float[], float[]> measure) {
+        Deviation largest = new Deviation(-1, "");
+        for (Map.Entry<String, float[]> expected : cpu.entrySet()) {
+            double absolute = measure.applyAsDouble(device.get(expected.getKey()), expected.getValue());
+            double relative = absolute == 0 ? 0 : absolute / norm(expected.getValue());
+            double size = Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
+            if (size > largest.size) {
+                largest = new Deviation(size, expected.getKey());
+            }
         }
-        double relative = distance == 0 ? 0 : Math.sqrt(distance / length);
-        return Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
+        return largest;
+    }
+
+    private static double distance(float[] found, float[] expected) {
+        double squares = 0;
+        for (int i = 0; i < expected.length; i++) {
+            squares += Math.pow((double) found[i] - expected[i], 2);
+        }
+        return Math.sqrt(squares);
+    }
+
+    private static double norm(float[] values) {
+        return distance(values, new float[values.length]);
     }
 
     private static Digest128 digest(Map<String, float[]> results) {

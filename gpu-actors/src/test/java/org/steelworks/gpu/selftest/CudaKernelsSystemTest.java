@@ -195,16 +195,7 @@ class CudaKernelsSystemTest {
         });
     }
 
-    @ParameterizedTest
-    @CsvSource({"4, FP32", "12, FP32", "8, BF16_MIXED", "80, BF16_MIXED", "192, BF16_MIXED", "264, BF16_MIXED"})
-    void computesTheOtherHeadSizes(int headSize, TrainSpec.Precision precision) {
-        OnDevice.run(Placement.CUDA, gpu -> SelfTestPasses.compute(gpu, withHeads(headSize, precision)));
-
-        assertThat(StandIn.figures().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
-                .isPositive();
-    }
-
-    private static SelfTestCase withHeads(int headSize, TrainSpec.Precision precision) {
+    static SelfTestCase withHeads(int headSize, TrainSpec.Precision precision) {
         SelfTestCase steel = SelfTestCase.ofRun(
                 TrainingRate.STEEL_LLM.toBuilder().headSize(headSize).build(), precision, null);
         return new SelfTestCase("", steel.table(), precision, EnumSet.allOf(SelfTestCase.Pass.class));

@@ -53,6 +53,9 @@ class SelfTestTest {
                 softly.assertThat(verdict.difference())
                         .as("%s: %s", test.name(), verdict.furthest())
                         .isBetween(1e-4, verdict.tolerance() / 3);
+                softly.assertThat(verdict.norm().size())
+                        .as("%s: norm of %s", test.name(), verdict.norm().result())
+                        .isLessThan(SelfTestRule.NORM_TOLERANCE / 3);
             }
         });
         softly.assertAll();
@@ -63,6 +66,8 @@ class SelfTestTest {
             delimiter = '|',
             value = {
                 "attend_backward | r = [dq, dk, dv] | r = [torch.mul(dq, 0.7), dk, dv] | q_proj",
+                "attend_backward | r = [dq, dk, dv] | r = [torch.mul(dq, 1.1), dk, dv] | the norm of",
+                "add_rows | torch.zero_(sum_VD) | pass | embed_tokens",
                 "attention_forward | True | False | differs from the CPU's",
                 "add_rows | return sum_VD | return torch.div_(sum_VD, 0.) | embed_tokens",
                 "add_rows | return sum_VD | return torch.add_(sum_VD, torch.rand_like(sum_VD), alpha=1e-7) | different bits"

@@ -1,0 +1,86 @@
+package org.steelworks.gpu.selftest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.EditedKernels;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.StandIn;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
+
+/** The values of the CUDA kernels on the stand-in for a GPU, compared with the CPU's. */
+@Tag("cuda")
+class CudaValuesSystemTest {
+    /** Only the order of sums differs, which changes a result by about 1e-6. */
+    private static final double FP32_TOLERANCE = 1e-5;
+    /** The two paths round to bf16 at different places, by up to 0.4 % each time. */
+    private static final double BF16_TOLERANCE = 0.03;
+
+    @ParameterizedTest
+    @EnumSource
+    void everyPassOfEveryFamilyGivesTheCpusValues(TrainSpec.Precision precision) {
+        assertCloseToTheCpu(SelfTestCase.all(precision));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, FP32", "12, FP32", "8, BF16_MIXED", "80, BF16_MIXED", "192, BF16_MIXED", "264, BF16_MIXED"})
+    void computesTheOtherHeadSizes(int headSize, TrainSpec.Precision precision) {
+        StandIn.resetCounters();
+
+        assertCloseToTheCpu(List.of(CudaKernelsSystemTest.withHeads(headSize, precision)));
+
+        assertThat(StandIn.figures().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
+                .isPositive();
+    }
+
+    /** Each fault lies in a branch that only CUDA takes. The stand-in's checks of layouts find two, and the self-test the rest. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            rows of the embedding are not added | FP32 | add_rows | gradient_ND, True) | gradient_ND, False) | self-test: .*embed_tokens
+            the backward pass is not causal | FP32 | attend_backward | no_dropout, int(causal) | no_dropout, 0 | self-test: .*gradient of
+            dk and dv are exchanged | FP32 | attend_backward | dq, dk, dv, dbias | dq, dv, dk, dbias | self-test: .*gradient of
+            log-sum-exps are strided | BF16_MIXED | flash_attend_backward | torch.contiguous(torch.slice(lse | (torch.slice(lse | logsumexp must be contiguous
+            padding is not written | BF16_MIXED | causal_bounds | bounds[-1] != (b + 1) * S | False | failed its self-test
+            the longest sequence is understated | BF16_MIXED | flash_attend | ops.prim.max(S, 2) | 128 | longer than max_q
+            the head loses its factor | BF16_MIXED | store_scaled | alpha=factor | alpha=1. | self-test: .*lm_head
+            the factor of the head is 10 % off | BF16_MIXED | store_scaled | alpha=factor | alpha=1.1 * factor | self-test: the norm of .*lm_head
+            the head keeps its old gradient | BF16_MIXED | store_scaled | torch.zero_(sum) | pass | self-test: .*lm_head
+            """)
+    void catchesAPlantedFault(
+            String fault, TrainSpec.Precision precision, String kernel, String right, String wrong, String message) {
+        SelfTestCase qwen2 = SelfTestCase.all(precision).get(0);
+        OnDevice.run(cpu -> {
+            try (KernelLibrary gpu =
+                    new EditedKernels().replace(kernel, right, wrong).open(Placement.CUDA)) {
+                assertThatThrownBy(() -> SelfTest.require(cpu, gpu, qwen2), "%s", fault)
+                        .hasMessageFindingMatch(message);
+            }
+        });
+    }
+
+    private static void assertCloseToTheCpu(List<SelfTestCase> cases) {
+        OnDevice.run(cpu -> {
+            try (KernelLibrary gpu = KernelLibrary.open(Placement.CUDA)) {
+                for (SelfTestCase test : cases) {
+                    SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
+
+                    assertThat(verdict.failure()).as(test.name()).isEmpty();
+                    assertThat(verdict.difference())
+                            .as("%s: %s", test.name(), verdict.furthest())
+                            .isLessThan(test.precision() == FP32 ? FP32_TOLERANCE : BF16_TOLERANCE);
+                }
+            }
+        });
+    }
+}
