@@ -37,7 +37,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
         long weights = PassShape.computeWeights(table, train) + shape.reference(table, train);
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
-                shape.answers(table.spec()));
+                shape.answers(table.spec(), train));
         int element = train.reduceDtype().dtype().bytes();
         // a leaf is rounded on the device, one vector at a time
         long leaf = table.elements() * FP32 + (element < FP32 ? table.longestVector() * element : 0);

@@ -87,7 +87,7 @@ public record MemoryPlan(
         long activations = host
                 ? Math.max(
                         new ActivationPlan(table.spec(), train, shape, headChunkRows, widened).peak(),
-                        shape.answers(table.spec()))
+                        shape.answers(table.spec(), train))
                 : 0;
         int element = train.reduceDtype().dtype().bytes();
         long gradients;

@@ -33,7 +33,7 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
             int rows = grpo.completions();
             long answers = (long) rows * grpo.newTokens();
             long tokens = model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answers;
-            long generated = (long) rows * RolloutRule.groups(model, grpo, train.microBatch());
+            long generated = (long) rows * RolloutRule.groups(model, train, grpo, train.microBatch());
             return new PassShape(rows, length, tokens, answers, grpo.entropy() != 0, compares, generated);
         }
         // with stored reference values a pass has one pair, whose prompt may be short
@@ -59,7 +59,7 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
     }
 
     /** Bytes of the KV caches and logits of the answers that are generated together. */
-    long answers(ModelSpec model) {
-        return generated * RolloutRule.answerBytes(model, length);
+    long answers(ModelSpec model, TrainSpec train) {
+        return RolloutRule.bytes(model, train, generated, length);
     }
 }

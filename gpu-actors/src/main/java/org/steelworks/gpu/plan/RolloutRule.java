@@ -6,7 +6,7 @@ import org.steelworks.core.spec.TrainSpec;
 
 /** How many groups of answers are generated in one batch. The bits depend on it, so the machine's memory has no say. Pure. */
 public final class RolloutRule {
-    /** For the KV caches and logits of a batch. A single group may take more. */
+    /** Host memory for the logits of a batch, and on a CPU for its KV caches too. A single group may take more. */
     private static final long BATCH_BYTES = 1L << 30;
 
     private RolloutRule() {}
@@ -17,14 +17,27 @@ public final class RolloutRule {
     }
 
     /** @param prompts of a micro-batch */
-    public static int groups(ModelSpec model, ObjectiveSpec.Grpo grpo, int prompts) {
-        long group = grpo.completions() * answerBytes(model, grpo.promptTokens() + grpo.newTokens());
+    public static int groups(ModelSpec model, TrainSpec train, ObjectiveSpec.Grpo grpo, int prompts) {
+        int onHost = train.device() == TrainSpec.Device.CUDA ? 0 : grpo.promptTokens() + grpo.newTokens();
+        long group = grpo.completions() * answerBytes(plan(model, train), onHost);
         return (int) Math.max(1, Math.min(prompts, BATCH_BYTES / group));
     }
 
+    /** What the run's device needs for so many answers, each of {@code positions} with its prompt. */
+    static long bytes(ModelSpec model, TrainSpec train, long answers, int positions) {
+        DecodingPlan plan = plan(model, train);
+        return train.device() == TrainSpec.Device.CUDA && answers > 0
+                ? plan.cacheBytes(answers * positions)
+                        + plan.passBytes(Math.max(answers, positions), answers, positions)
+                : answers * answerBytes(plan, positions);
+    }
+
     /** The KV cache and the logits of one answer. */
-    static long answerBytes(ModelSpec model, int positions) {
-        long position = 2L * model.layers() * model.attention().kvWidth();
-        return (position * positions + model.vocabSize()) * Float.BYTES;
+    private static long answerBytes(DecodingPlan plan, int positions) {
+        return plan.cacheBytes(positions) + (long) plan.model().vocabSize() * Float.BYTES;
+    }
+
+    private static DecodingPlan plan(ModelSpec model, TrainSpec train) {
+        return new DecodingPlan(model, train.device(), train.precision());
     }
 }

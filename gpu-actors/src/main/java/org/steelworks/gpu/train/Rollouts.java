@@ -68,7 +68,7 @@ final class Rollouts implements AutoCloseable {
                     .toList();
         }
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
-        int together = RolloutRule.groups(setup.model(), settings, groups.size());
+        int together = RolloutRule.groups(setup.model(), setup.train(), settings, groups.size());
         List<List<Answer>> answers = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += together) {
             List<Group> some = groups.subList(first, Math.min(groups.size(), first + together));

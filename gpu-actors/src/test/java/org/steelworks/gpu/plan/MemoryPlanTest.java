@@ -171,7 +171,11 @@ class MemoryPlanTest {
     @ParameterizedTest
     @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
     void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int together) {
-        assertThat(RolloutRule.groups(table.spec(), answers(completions, 16).grpo(), prompts))
+        assertThat(RolloutRule.groups(
+                        table.spec(),
+                        train(TrainSpec.Precision.FP32, 0),
+                        answers(completions, 16).grpo(),
+                        prompts))
                 .isEqualTo(together);
     }
 
@@ -181,8 +185,8 @@ class MemoryPlanTest {
         TrainSpec frugal = train(TrainSpec.Precision.FP32, 3);
         PassShape shape = PassShape.of(table.spec(), frugal, answers(1000, 16), 48);
 
-        assertThat(shape.answers(table.spec())).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
-        assertThat(PassShape.of(table.spec(), frugal, pairs(true), 48).answers(table.spec()))
+        assertThat(shape.answers(table.spec(), frugal)).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
+        assertThat(PassShape.of(table.spec(), frugal, pairs(true), 48).answers(table.spec(), frugal))
                 .isZero();
     }
 
