@@ -1,5 +1,6 @@
 package org.steelworks.core.io;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -43,6 +44,12 @@ public final class Disk {
         try (FileChannel channel = FileChannel.open(path)) {
             channel.force(true);
         }
+    }
+
+    /** The usable space of a folder's disk. It is unlimited on network file systems that report no size. */
+    public static long freeBytes(Path folder) {
+        File disk = folder.toAbsolutePath().toFile();
+        return disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace();
     }
 
     /** Writes all remaining bytes. A channel may accept fewer in one call. */

@@ -54,6 +54,7 @@ final class PackProcess {
             shared.tally().fileDone(file);
         }
         RemainderRule.Decision decision = packer.finish(shared.plan().remainder(), stopped());
+        writer.finish();
         sources.finish();
         point = pointAt(InputPosition.startOf(share.files().size()));
         recordShards(share.prefix() + ": " + decision.reason());

@@ -2,13 +2,12 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
@@ -83,13 +82,9 @@ public final class PackRun {
                 long written = journal.shards().stream()
                         .mapToLong(shard -> shard.header().fileBytes())
                         .sum();
-                FileStore disk = Files.getFileStore(spec.out());
-                // Some network file systems report no size.
-                if (disk.getTotalSpace() > 0) {
-                    new PackSpace(spec, inputs, encoder, format.type())
-                            .check(disk.getUsableSpace(), written)
-                            .ifPresent(notices);
-                }
+                new PackSpace(spec, inputs, encoder, format.type())
+                        .check(Disk.freeBytes(spec.out()), written)
+                        .ifPresent(notices);
                 PackReport report = write(folder, journal, listener);
                 folder.publish(report.index());
                 journal.close();

@@ -3,6 +3,7 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -99,6 +100,12 @@ public final class ShardWriter implements Packer.Shards, AutoCloseable {
      */
     public SourceWriter sources(int end) {
         return new SourceWriter(number -> folder.resolve(name((int) number)), format.elements(), end, current);
+    }
+
+    /** Ends the series, and deletes a last shard that was not sealed. */
+    public void finish() throws IOException {
+        close();
+        Files.deleteIfExists(folder.resolve(name(current)));
     }
 
     private void openIfNeeded() throws IOException {

@@ -299,6 +299,17 @@ class PackRunTest {
     }
 
     @Test
+    void shouldLeaveNoFileOfADiscardedRemainder() throws IOException {
+        rows("a.jsonl", "x".repeat(101));
+        rows("b.jsonl", "x".repeat(101));
+        PackRules rules = new PackRules.Original(SourceSet.SKY, 2, 1);
+
+        PackRun.run(new PackSpec(List.of(in), tokenizer, folder.resolve("out"), 10, 10, rules, 2), p -> {});
+
+        assertThat(contents("out").keySet()).hasSize(5).noneMatch(name -> name.contains("0000000001"));
+    }
+
+    @Test
     void shouldSayWhatIsMissing() throws IOException {
         assertThatThrownBy(() -> PackRun.run(spec("out", 4, 1), p -> {})).hasMessageContaining("no *.jsonl");
         Files.writeString(in.resolve("a.jsonl"), "{\"txt\":1}\n");

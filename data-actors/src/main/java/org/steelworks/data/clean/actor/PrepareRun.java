@@ -1,6 +1,5 @@
 package org.steelworks.data.clean.actor;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -21,6 +20,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.OutputInUse;
 import org.steelworks.data.clean.flow.PrepareFailure;
@@ -141,7 +141,7 @@ public final class PrepareRun {
             List<Unit> remaining = plan.units().stream()
                     .filter(unit -> !ledger.done().containsKey(unit.number()))
                     .toList();
-            SizeWarnings.of(plan, remaining, freeBytes(spec.out())).forEach(listener::notice);
+            SizeWarnings.of(plan, remaining, Disk.freeBytes(spec.out())).forEach(listener::notice);
             FileChannel held = lock;
             spawn(
                     new PrepareCoordinator.Work(
@@ -169,12 +169,6 @@ public final class PrepareRun {
             // whoever waits for the report must hear of everything
             end(lock, null, new PrepareFailure("cleaning into " + spec.out() + " cannot start: " + e, e));
         }
-    }
-
-    /** Some network file systems report no size. */
-    private static long freeBytes(Path folder) {
-        File disk = folder.toAbsolutePath().toFile();
-        return disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace();
     }
 
     /** A finished result stays valid after the rules change, because shards and runs may have been made of it. */
