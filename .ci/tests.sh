@@ -85,7 +85,7 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
          Takes less than 20 minutes on 2 cores.
 --cuda   installs PyTorch for CUDA (5 GB, once), and tests training, eval and serve on a stand-in for a GPU. It checks
-         calls and memory, but neither values nor speed. STEEL_CUDA_VENV may name a virtual environment that has PyTorch.
+         values, calls and memory, but not speed. STEEL_CUDA_VENV may name a virtual environment that has PyTorch.
 --fault  runs the tests of fault N in docs/internals/faults.md.'
     while [ $# -gt 0 ]; do
         case $1 in

@@ -9,8 +9,11 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 
 /** Computes a case twice on a device and once on the CPU. Device thread only. */
 public final class SelfTest {
-    /** For tests on the stand-in for a GPU, which computes zeros. With the value 1, a run accepts any repeatable results. */
-    private static final String SKIP_COMPARISON = "STEEL_TEST_SKIP_GPU_COMPARISON";
+    /**
+     * A variable or system property for tests in which the stand-in for a GPU only counts. With the value 1, a run accepts any
+     * repeatable results.
+     */
+    public static final String SKIP_COMPARISON = "STEEL_TEST_SKIP_GPU_COMPARISON";
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfTest.class);
 
@@ -32,7 +35,9 @@ public final class SelfTest {
     public static Digest128 require(KernelLibrary cpu, KernelLibrary device, SelfTestCase test) {
         SelfTestRule.Verdict verdict = run(cpu, device, test);
         Optional<String> failure = verdict.failure();
-        if (failure.isPresent() && verdict.repeatable() && "1".equals(System.getenv(SKIP_COMPARISON))) {
+        if (failure.isPresent()
+                && verdict.repeatable()
+                && "1".equals(System.getProperty(SKIP_COMPARISON, System.getenv(SKIP_COMPARISON)))) {
             LOG.warn("the GPU failed its self-test, and is used because {} is set: {}", SKIP_COMPARISON, failure.get());
         } else if (failure.isPresent()) {
             throw new DeviceMissingException("the GPU failed its self-test: " + failure.get()

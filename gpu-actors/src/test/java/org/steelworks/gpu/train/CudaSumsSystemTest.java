@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.RunId;
@@ -21,6 +22,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 
 /** Where partial sums are kept, counted on the stand-in for a GPU. */
 @Tag("cuda")
+@ExtendWith(StandIn.OnlyCounting.class)
 class CudaSumsSystemTest {
     private static final int LEAVES = 4;
     private static final int LENGTH = 8;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -19,6 +20,7 @@ import org.steelworks.gpu.fixture.StandIn;
  * {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
  */
 @Tag("cuda")
+@ExtendWith(StandIn.OnlyCounting.class)
 class CudaMemorySystemTest {
     private static final int MICRO_BATCHES = Integer.getInteger("steel.cuda.micro-batches", 4_500);
     private static final int LOSSES = Integer.getInteger("steel.cuda.losses", 2);

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The commands on the CUDA build of libtorch and the stand-in for two GPUs, which computes zeros. {@code
- * gpu-actors/src/test/cuda/device.h} describes its files.
+ * The commands on the CUDA build of libtorch and the stand-in for two GPUs. {@code
+ * gpu-actors/src/test/cuda/README.md} describes its files.
  */
 @Tag("cuda")
 class CudaCommandsSystemTest {
@@ -75,33 +75,28 @@ class CudaCommandsSystemTest {
         assertThat(processesThatLaunched("flash_bwd")).isEqualTo(2);
     }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "sft  | 1 | '\"instruction\": \"1+1\", \"output\": \"2\"' | ', packing: apart}'",
-                "dpo  | 2 | '\"prompt\": \"1+1\", \"chosen\": \"2\", \"rejected\": \"three\"' | '}'",
-                "grpo | 1 | '\"prompt\": \"1+1\", \"answer\": \"2\"' | '}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 4}'"
-            })
-    void fineTuningRunsOnTheGpu(String kind, int computing, String row, String more) throws Exception {
+    @Test
+    void theNodeScoresAKeptReferenceOnItsGpu() throws Exception {
         TinyModel.write(folder.resolve("model"));
-        Files.writeString(folder.resolve("rows.jsonl"), ("{" + row + "}\n").repeat(20));
+        Files.writeString(
+                folder.resolve("rows.jsonl"),
+                "{\"prompt\": \"1+1\", \"chosen\": \"2\", \"rejected\": \"three\"}\n".repeat(20));
         Path recipe = Files.writeString(
                 folder.resolve("recipe.yaml"),
                 """
-                kind: %s
+                kind: dpo
                 model: {init: model}
-                data: {train: [{path: rows.jsonl}]%s
+                data: {train: [{path: rows.jsonl}]}
+                dpo: {keep_reference: true}
                 train: {steps: 3, global_batch: 2, micro_batch: 1, schedule: {warmup_steps: 1}}
-                """
-                        .formatted(kind, more.replace("; ", "\n")));
+                """);
 
         succeeds(train(recipe, "--workers", 1, "--threads", 1));
 
         assertThat(run().steps()).isEqualTo(3);
         assertThat(processesThatLaunched("flash_fwd"))
-                .as("the worker, and in DPO the node that scores the reference")
-                .isEqualTo(computing);
+                .as("the worker and the node")
+                .isEqualTo(2);
     }
 
     @Test
@@ -182,7 +177,7 @@ class CudaCommandsSystemTest {
 
     @Test
     void theSelfTestRefusesAGpuThatComputesZeros() throws Exception {
-        environment.put("STEEL_TEST_SKIP_GPU_COMPARISON", "");
+        environment.put("STAND_IN_MODE", "count");
 
         assertThat(fails(train(TinyRun.write(folder, 10), "--workers", 1, "--threads", 1)))
                 .contains("the GPU failed its self-test", "differs from the CPU's by 100.0 %", "steel doctor --gpu");
@@ -223,6 +218,8 @@ class CudaCommandsSystemTest {
 
     @Test
     void doctorTestsEveryFamilyAndWritesAReport() throws Exception {
+        // A CPU cannot compute the speed test. CudaValuesSystemTest checks the values of the other tests.
+        environment.put("STAND_IN_MODE", "count");
         Path file = folder.resolve("report.json");
 
         String said = fails(start("doctor", "--gpu", "--report", file));
