@@ -50,8 +50,8 @@ def server(folder: Path) -> Iterator[dict[str, str]]:
         subprocess.Popen(command, cwd=folder, env=environment, stdout=log, stderr=log) as weed,
     ):
         try:
-            # rclone retries until the server answers, and creates the bucket
-            subprocess.run(["rclone", "-q", "copy", __file__, ":s3:bench"], env=environment, check=True)
+            # rclone retries until the server answers, and creates the bucket; a server's first upload is slow
+            subprocess.run(["rclone", "-q", "copy", f"{tools}/rclone", ":s3:bench"], env=environment, check=True)
             yield environment
         finally:
             weed.kill()

@@ -26,7 +26,7 @@ final class ExampleKeys {
                 new SourceTypes.Examples(false),
                 mustBeGiven(),
                 TUNING,
-                "Training files and folders, their mixture weights, and which tokens count in the loss "
+                "Training files and folders (local or s3://), their mixture weights, and which tokens count in the loss "
                         + "(learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
         key(
                 "data.validation",

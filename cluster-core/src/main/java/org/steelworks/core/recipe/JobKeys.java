@@ -30,7 +30,12 @@ final class JobKeys {
     private JobKeys() {}
 
     static void prepare() {
-        key("prepare.in", new PathTypes.Paths(), mustBeGiven(), CLEANING, "Files and folders to clean, in order.");
+        key(
+                "prepare.in",
+                new PathTypes.Paths(),
+                mustBeGiven(),
+                CLEANING,
+                "Files, folders and s3:// URLs to clean, in order.");
         key(
                 "prepare.recipe",
                 PathTypes.operators(),

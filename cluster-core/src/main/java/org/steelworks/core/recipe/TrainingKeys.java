@@ -42,7 +42,7 @@ final class TrainingKeys {
                 MODEL_OR_NULL,
                 builtIn(null),
                 PRETRAINING,
-                "Initial weights: a Hugging Face folder, hub name, PEFT adapter, checkpoint, run or RUN@STEP; null: random initialization from "
+                "Initial weights: a Hugging Face folder (local or s3://), hub name, PEFT adapter, checkpoint, run or RUN@STEP; null: random initialization from "
                         + "train.seed.");
         key(
                 "model.tokenizer",
@@ -55,7 +55,7 @@ final class TrainingKeys {
                 MODEL,
                 mustBeGiven(),
                 TUNING,
-                "Model to fine-tune: a Hugging Face folder, hub name, PEFT adapter, checkpoint, run or RUN@STEP.");
+                "Model to fine-tune: a Hugging Face folder (local or s3://), hub name, PEFT adapter, checkpoint, run or RUN@STEP.");
         key(
                 "model.tokenizer",
                 TOKENIZER,
@@ -70,13 +70,13 @@ final class TrainingKeys {
                 new SourceTypes.Shards(false),
                 mustBeGiven(),
                 PRETRAINING,
-                "Shard folders and their mixture weights.");
+                "Shard folders or s3:// URLs, and their mixture weights.");
         key(
                 "data.validation",
                 new SourceTypes.Shards(true),
                 builtIn(List.of()),
                 PRETRAINING,
-                "Shard folders of the validation set.");
+                "Shard folders or s3:// URLs of the validation set.");
         key(
                 "data.sequence_length",
                 COUNT,
