@@ -79,6 +79,7 @@ class LostClusterSystemTest {
                 first.steel("scale", first.run.getFileName(), "--workers", 8);
                 first.awaitWorkers(8);
                 first.lab.kill(2);
+                first.awaitWorkers(7);
                 first.lab.kill(8);
                 long afterLoss = first.awaitWorkers(6);
                 mirrored = first.awaitLine("events.jsonl", line -> isMirrored(line, afterLoss));
@@ -113,8 +114,7 @@ class LostClusterSystemTest {
         private long awaited;
 
         Site(String name) throws IOException {
-            List<String> launcher =
-                    new ArrayList<>(List.of("env", "STEEL_S3_CACHE=" + dir.resolve(name + "/machines/own/cache")));
+            List<String> launcher = new ArrayList<>(List.of("env"));
             server.environment().forEach((key, value) -> launcher.add(key + "=" + value));
             launcher.addAll(SteelProcess.builder(LabRun.SMALL, List.of()).command());
             http = FreePort.find();
