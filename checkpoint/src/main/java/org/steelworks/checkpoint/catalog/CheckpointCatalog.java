@@ -25,7 +25,7 @@ import org.steelworks.core.reason.Reason;
 public record CheckpointCatalog(Store store) {
     private static final Pattern PUBLISHED = Pattern.compile("step-(\\d{8})");
     /** Ends the name of a checkpoint that is kept for whoever wants to know what was wrong. */
-    private static final String DOUBTFUL = ".doubtful";
+    public static final String DOUBTFUL = ".doubtful";
 
     private static final Pattern TEMPORARY = Pattern.compile("step-(\\d{8})(\\.old)?\\.tmp");
 

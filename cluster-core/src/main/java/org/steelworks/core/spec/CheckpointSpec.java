@@ -20,11 +20,6 @@ public record CheckpointSpec(
         }
     }
 
-    /** Without a mirror. */
-    public CheckpointSpec(String dir, long everySteps, double everyMinutes, int keep, long keepEvery) {
-        this(dir, everySteps, everyMinutes, keep, keepEvery, null);
-    }
-
     /** {@link #everyMinutes} in nanoseconds. */
     public long everyNs() {
         return (long) Math.ceil(everyMinutes * 60e9);

@@ -40,7 +40,7 @@ class SpecDigestTest {
                         0,
                         TrainSpec.Device.CPU,
                         List.of()),
-                new CheckpointSpec(folder + "/ck", 5, keep, keep, 0),
+                new CheckpointSpec(folder + "/ck", 5, keep, keep, 0, "s3://bucket/" + keep),
                 cluster);
     }
 

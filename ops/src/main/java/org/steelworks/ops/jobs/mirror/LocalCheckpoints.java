@@ -19,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.format.CheckpointFacts;
 import org.steelworks.checkpoint.format.FormatException;
@@ -78,7 +79,7 @@ final class LocalCheckpoints {
     }
 
     boolean isSetAside(long step) {
-        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + ".doubtful"));
+        return Files.exists(folder.resolve(CheckpointFacts.folder(step) + CheckpointCatalog.DOUBTFUL));
     }
 
     /** Keeps retention from deleting one checkpoint until {@link #release}, with hard links. Returns where to read it. */
