@@ -11,7 +11,6 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.recipe.ReferenceDefault;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
@@ -101,7 +100,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             }
             // a run that is repeated in an emptied folder is a new run
             if (before != null && Files.exists(Path.of(before.dir(), Runs.RECIPE))) {
-                recipe = withDefaultsOf(before, recipe);
+                recipe = withWeightsOf(before, recipe);
             }
             outcome = SubmitRule.withRecipe(table, submit, recipe, settings, table.fence(), now);
         }
@@ -140,9 +139,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         return TemplateDefault.applies(recipe) ? TemplateDefault.ofRun(recipe, fixedKeys(job)) : recipe;
     }
 
-    private Recipe withDefaultsOf(Job job, Recipe recipe) {
-        Recipe weighted = WeightDefault.applies(recipe) ? WeightDefault.ofRun(recipe, fixedKeys(job)) : recipe;
-        return ReferenceDefault.applies(recipe) ? ReferenceDefault.ofRun(weighted, fixedKeys(job)) : weighted;
+    private Recipe withWeightsOf(Job job, Recipe recipe) {
+        return WeightDefault.applies(recipe) ? WeightDefault.ofRun(recipe, fixedKeys(job)) : recipe;
     }
 
     private FixedRecipeKeys fixedKeys(Job job) {
@@ -156,7 +154,6 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         try {
             Recipe recipe = resuming(reading.recipe(), job);
             return Stream.of(recipe, WeightDefault.ofEarlierVersions(recipe))
-                    .flatMap(form -> Stream.of(form, ReferenceDefault.ofEarlierVersions(form)))
                     .anyMatch(form -> SubmitRule.repeats(job, submit, form.resolvedYaml(), settings));
         } catch (RecipeException notThatOfAJob) {
             return false;
@@ -173,7 +170,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return invalid(reading.refusal());
         }
         Path folder = Path.of(revise.folder());
-        Recipe recipe = withDefaultsOf(job, reading.recipe());
+        Recipe recipe = withWeightsOf(job, reading.recipe());
         List<String> differences = recipes.fixedKeys(recipe.resolvedYaml(), revise.recipeName(), folder)
                 .differences(recipes.fixedKeys(job.recipe(), "recipe of job " + job.id(), folder));
         return ReviseRule.decide(table, job, revise, recipe, differences, now);

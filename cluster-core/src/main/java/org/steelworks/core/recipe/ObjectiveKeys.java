@@ -48,8 +48,7 @@ final class ObjectiveKeys {
                 new ScalarTypes.Switch(),
                 builtIn(true),
                 DPO,
-                "Whether the reference log-probabilities are precomputed before the first step. With train.device cuda"
-                        + " and no dpo.reference, the default is false.");
+                "Whether the reference log-probabilities are precomputed before the first step.");
     }
 
     static void grpo() {

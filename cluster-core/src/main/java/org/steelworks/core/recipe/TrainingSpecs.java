@@ -47,7 +47,6 @@ final class TrainingSpecs {
         if (TrainSpec.Device.CUDA.key().equals(values.text("train.device"))) {
             values.replaceBuiltIn("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
             values.replaceBuiltIn(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
-            ReferenceDefault.onGpu(values);
         }
         if (kind.tunes()) {
             TuningKeys.check(values);

@@ -146,15 +146,6 @@ public record ObjectiveSpec(RunKind kind, int sampleLength, Dpo dpo, Grpo grpo) 
         return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(true, grpo.listedEnds));
     }
 
-    /** The same DPO with precomputed scores of the reference. */
-    public ObjectiveSpec withKeptReference() {
-        return new ObjectiveSpec(
-                kind,
-                sampleLength,
-                new Dpo(dpo.beta, dpo.labelSmoothing, dpo.lengthNormalized, dpo.sftWeight, dpo.reference, true),
-                grpo);
-    }
-
     ObjectiveSpec withListedEnds(List<Integer> ends) {
         return new ObjectiveSpec(kind, sampleLength, dpo, grpo == null ? null : grpo.with(grpo.confined, ends));
     }

@@ -24,30 +24,13 @@ class ObjectiveKeysTest {
     private Path folder;
 
     private ObjectiveSpec dpo(String... options) throws Exception {
-        return recipe(options).spec().objective();
-    }
-
-    private Recipe recipe(String... options) throws Exception {
         Files.createDirectories(folder.resolve("start"));
         String text =
                 "kind: dpo\nmodel: {init: start}\ndata: {train: [{path: pairs.jsonl}]}\ntrain: {global_batch: 8}\n";
         return new RecipeReader(path -> MODEL)
-                .read(text, "recipe.yaml", folder, new Overrides(List.of(options), Map.of()));
-    }
-
-    @Test
-    void shouldLetGpuWorkersScoreTheReferenceExceptInStoredRuns() throws Exception {
-        String gpu = "train.device=cuda";
-        assertThat(dpo(gpu).dpo().keepReference()).isFalse();
-        assertThat(dpo(gpu, "dpo.reference=other").dpo().keepReference()).isTrue();
-
-        Recipe stored = recipe(gpu, "dpo.keep_reference=true");
-        FixedRecipeKeys run = new RecipeReader(path -> MODEL).fixedKeys(stored.resolvedYaml(), "run", folder);
-        assertThat(stored.spec().objective().dpo().keepReference()).isTrue();
-        assertThat(ReferenceDefault.ofRun(recipe(gpu), run).spec()).isEqualTo(stored.spec());
-        assertThat(ReferenceDefault.ofRun(recipe(gpu), run).resolvedYaml()).isEqualTo(stored.resolvedYaml());
-        Recipe given = recipe(gpu, "dpo.keep_reference=false");
-        assertThat(ReferenceDefault.ofRun(given, run)).isEqualTo(given);
+                .read(text, "recipe.yaml", folder, new Overrides(List.of(options), Map.of()))
+                .spec()
+                .objective();
     }
 
     @Test

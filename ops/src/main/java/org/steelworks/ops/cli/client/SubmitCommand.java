@@ -10,10 +10,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.recipe.ReferenceDefault;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 import org.steelworks.core.spec.RunKind;
@@ -121,7 +119,7 @@ public final class SubmitCommand implements Callable<Integer> {
     }
 
     /**
-     * Earlier versions sent the recipe without uploads, and with other defaults. If the key is taken, those forms are
+     * Earlier versions sent the recipe without uploads, and with other default weights and template. If the key is taken, those forms are
      * tried too. They cannot create a job, because the key is taken.
      */
     private JsonNode submitted(ApiClient client, ObjectNode body, Recipe read, Map<String, String> uploaded) {
@@ -134,11 +132,7 @@ public final class SubmitCommand implements Callable<Integer> {
                 weighted,
                 TemplateDefault.ofEarlierVersions(weighted));
         CommandFailure first = null;
-        for (String form : forms.stream()
-                .flatMap(one -> Stream.of(one, ReferenceDefault.ofEarlierVersions(one)))
-                .map(Recipe::resolvedYaml)
-                .distinct()
-                .toList()) {
+        for (String form : forms.stream().map(Recipe::resolvedYaml).distinct().toList()) {
             try {
                 return client.submit(body.put("recipe", form), key);
             } catch (CommandFailure refused) {

@@ -17,7 +17,6 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.recipe.ReferenceDefault;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.recipe.WeightDefault;
 
@@ -88,18 +87,15 @@ public final class FolderRecipe {
         return FolderRule.refusal(found, null, differences(dir, recorded, resolved, recipes));
     }
 
-    /** The recipe for the run in a folder, if there is one: where a default has changed, it takes the run's value. */
+    /** The recipe for the run in a folder, if there is one: without {@code data.template} or weights, it takes the run's. */
     public static Recipe resuming(Recipe recipe, Path dir, RecipeReader recipes) throws IOException {
-        String recorded =
-                TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) || ReferenceDefault.applies(recipe)
-                        ? recorded(dir)
-                        : "";
+        String recorded = TemplateDefault.applies(recipe) || WeightDefault.applies(recipe) ? recorded(dir) : "";
         if (recorded.isEmpty()) {
             return recipe;
         }
         try {
             FixedRecipeKeys run = recipes.fixedKeys(recorded, RunFolder.RECIPE, dir);
-            return WeightDefault.ofRun(ReferenceDefault.ofRun(TemplateDefault.ofRun(recipe, run), run), run);
+            return WeightDefault.ofRun(TemplateDefault.ofRun(recipe, run), run);
         } catch (RecipeException e) {
             // the comparison with the recorded recipe reports this
             return recipe;
