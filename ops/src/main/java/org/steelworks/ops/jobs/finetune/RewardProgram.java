@@ -182,8 +182,8 @@ final class RewardProgram implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command);
         // a number that waits in a buffer of Python's would never come
         builder.environment().put("PYTHONUNBUFFERED", "1");
-        S3Credentials.removeFrom(builder.environment());
         if (confined) {
+S3Credentials.removeFrom(builder.environment());
             NodeTokens.removeFrom(builder.environment());
         }
         try {
