@@ -11,7 +11,7 @@ public final class WireProtocol {
      * Messages of the control link. One more whenever a build of before would misunderstand one of them, or cannot read one that
      * it needs. One that it does not need, it drops and logs.
      */
-    public static final int MESSAGES = 7;
+    public static final int MESSAGES = 8;
 
     /** Frames of the data plane: the version in {@code steel-frames.xml}. */
     public static final int FRAMES = DataFrameDecoder.SCHEMA_VERSION;
