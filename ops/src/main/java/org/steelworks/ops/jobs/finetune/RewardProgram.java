@@ -183,7 +183,7 @@ final class RewardProgram implements AutoCloseable {
         // a number that waits in a buffer of Python's would never come
         builder.environment().put("PYTHONUNBUFFERED", "1");
         if (confined) {
-S3Credentials.removeFrom(builder.environment());
+            S3Credentials.removeFrom(builder.environment());
             NodeTokens.removeFrom(builder.environment());
         }
         try {
