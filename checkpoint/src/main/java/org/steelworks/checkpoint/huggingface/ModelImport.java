@@ -148,6 +148,15 @@ public final class ModelImport implements WeightSource, Closeable {
         }
     }
 
+    @Override
+    public void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {
+        if (type(parameter) == ElementType.BF16) {
+            readRaw(parameter, first * Short.BYTES, out);
+        } else {
+            WeightSource.super.readBf16(parameter, first, out);
+        }
+    }
+
     /** Fills {@code out} with the file's own bytes, not widened. */
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
         Place place = place(parameter);

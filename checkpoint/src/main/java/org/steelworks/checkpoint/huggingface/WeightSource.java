@@ -7,6 +7,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.tensor.Bfloat16;
 
 /** Where the fp32 weights of a model come from, range by range. Not thread-safe. */
 public interface WeightSource {
@@ -17,6 +18,19 @@ public interface WeightSource {
      * @throws IOException where the source cannot be read
      */
     void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
+
+    /** As {@link #read}, but rounded to bf16. It takes no memory that grows with the range. */
+    default void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {
+        int piece = Math.min(1 << 18, out.remaining() / Short.BYTES);
+        ByteBuffer wide = ByteBuffer.allocate(piece * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        out.order(ByteOrder.LITTLE_ENDIAN);
+        for (long at = first; out.hasRemaining(); at += piece) {
+            int count = Math.min(piece, out.remaining() / Short.BYTES);
+            read(parameter, at, wide.clear().limit(count * Float.BYTES));
+            Bfloat16.narrow(wide.rewind(), out);
+            out.position(out.position() + count * Short.BYTES);
+        }
+    }
 
     /** XXH3-128 of all weights of a model, in the table's order. */
     static Digest128 digest(ParameterTable table, WeightSource source) throws IOException {

@@ -218,6 +218,28 @@ public record TrainSpec(
         return withSteps(steps).withSteps(last);
     }
 
+    /** The same leaves, computed in other passes. {@code micro} must divide {@link #leafSequences}. */
+    public TrainSpec withPass(Precision products, int micro, int recomputed) {
+        return new TrainSpec(
+                steps,
+                globalBatch,
+                micro,
+                leafSequences() / micro,
+                optimizer,
+                schedule,
+                products,
+                seed,
+                ignoreIndex,
+                loss,
+                nonFinite,
+                validateEvery,
+                validateBatches,
+                recomputed,
+                device,
+                skipSamples,
+                reduceDtype);
+    }
+
     private TrainSpec with(long total, int batch, int micro, int accumulated, Schedule rates, int recomputed) {
         return new TrainSpec(
                 total,

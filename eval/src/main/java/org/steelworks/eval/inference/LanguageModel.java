@@ -27,6 +27,7 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -53,6 +54,8 @@ public final class LanguageModel implements AutoCloseable {
     private final Optional<Tokenizer> tokenizer;
     private final DeviceThread device;
     private Backend backend;
+    /** Null on a CPU. */
+    private GpuRoom gpu;
     /** For the calls that are not shared. */
     private Decoder<?> decoder;
     /** Empty where it was not fine-tuned here. */
@@ -200,6 +203,10 @@ public final class LanguageModel implements AutoCloseable {
         long kept = KEPT_SEQUENCES * size.cacheBytes(spec.maxPositions());
         long heap = Runtime.getRuntime().maxMemory() / KEPT_HEAP_DIVISOR;
         try {
+            if (on.isGpu()) {
+                gpu = GpuRoom.require(name, size, device.call("measure the GPU", GpuProbe::require));
+                kept = Math.min(kept, gpu.prefixBytes());
+            }
             backend = device.call(
                     "load the model",
                     () -> size.paged()
@@ -300,13 +307,22 @@ public final class LanguageModel implements AutoCloseable {
     /** Logits of the token that follows {@code ids}, one per vocabulary id. */
     public float[] nextTokenLogits(int[] ids, BooleanSupplier cancelled) {
         checkLength(ids.length);
-        return onDevice("logits", () -> decoder.read(ids, -1, cancelled).logits());
+        return onDevice("logits", () -> {
+            makeRoom(ids.length);
+            return decoder.read(ids, -1, cancelled).logits();
+        });
     }
 
     /** Cross-entropy of a block, each token but the first given those before it. */
     public MicroBatchLoss loss(int[] block, int ignoreIndex, BooleanSupplier cancelled) {
         checkLength(block.length - 1);
-        return onDevice("loss", () -> backend.loss(block, ignoreIndex, cancelled));
+        return onDevice("loss", () -> {
+            if (gpu != null) {
+                // a whole block is one pass, which may need the memory of the prefix cache
+                decoder.clear();
+            }
+            return backend.loss(block, ignoreIndex, cancelled);
+        });
     }
 
     /** The likelihood of each continuation. Those that begin alike should come in one call, which can share that work. */
@@ -319,14 +335,20 @@ public final class LanguageModel implements AutoCloseable {
                         "token id " + last + " is outside the vocabulary of " + spec.vocabSize());
             }
         }
-        return onDevice("likelihoods", () -> backend.likelihoods(continuations, cancelled));
+        return onDevice("likelihoods", () -> {
+            continuations.forEach(text -> makeRoom(text.ids().length - 1));
+            return backend.likelihoods(continuations, cancelled);
+        });
     }
 
     /** Continues a prompt. The listener is called on the device thread. */
     public Completion generate(
             int[] prompt, Generator.Request request, Generator.TokenListener listener, BooleanSupplier cancelled) {
         checkLength(prompt.length);
-        return onDevice("generation", () -> new Generator(decoder).generate(prompt, request, listener, cancelled));
+        return onDevice("generation", () -> {
+            makeRoom(BatchGenerator.capacity(spec, prompt.length, request.maxNewTokens()));
+            return new Generator(decoder).generate(prompt, request, listener, cancelled);
+        });
     }
 
     /**
@@ -343,6 +365,14 @@ public final class LanguageModel implements AutoCloseable {
                     body.accept(generator);
                     return null;
                 }));
+    }
+
+    /** Refuses a sequence that cannot fit the GPU, and empties the prefix cache for one that needs its memory. Device thread only. */
+    private void makeRoom(int positions) {
+        if (gpu != null && size.cacheBytes(positions) > gpu.openBytes(1)) {
+            gpu.requireSequence(positions);
+            decoder.clear();
+        }
     }
 
     private void checkLength(int length) {

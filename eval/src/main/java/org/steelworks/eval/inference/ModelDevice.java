@@ -40,6 +40,10 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
         return new ModelDevice(placement, threads, precision, true);
     }
 
+    public boolean isGpu() {
+        return placement == Placement.CUDA;
+    }
+
     /** Otherwise libtorch computes the model. */
     public boolean usesCpuDecoder(ModelSpec spec) {
         return placement == Placement.HOST && precision == TrainSpec.Precision.FP32 && PackedWeights.supports(spec);

@@ -1,6 +1,7 @@
 package org.steelworks.eval.inference;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -8,9 +9,11 @@ import java.util.function.BooleanSupplier;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.TopLogProbs;
@@ -25,21 +28,50 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** libtorch: for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
-record TorchBackend(FlatVectors weights, KernelLibrary library, SteelDecoder network, DeviceVectors views)
+record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors views)
         implements Backend {
     static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice on) throws IOException {
         KernelLibrary library = KernelLibrary.open(on.placement());
         try {
-            FlatVectors read = FlatVectors.zeros(table);
-            for (ParameterPiece piece : table.pieces()) {
-                source.read(piece.parameter(), piece.first(), read.bytes(piece));
-            }
-            FlatVectors weights = on.precision() == TrainSpec.Precision.FP32 ? read : read.narrowed();
             SteelDecoder network = new SteelDecoder(library, table, on.precision());
-            return new TorchBackend(weights, library, network, network.bind(weights));
+            DType matrices = on.precision() == TrainSpec.Precision.FP32 ? DType.F32 : DType.BF16;
+            DigestStream digest = new DigestStream();
+            DeviceVectors.Reader reader = (vector, out) -> {
+                read(table, source, vector, FlatVectors.type(vector, matrices), out);
+                digest.put(out);
+            };
+            DeviceVectors views;
+            if (on.placement().shared()) {
+                FlatVectors weights = FlatVectors.zeros(table, matrices);
+                for (FlatVector vector : table.vectors()) {
+                    reader.read(vector, weights.bytes(vector.ordinal()));
+                }
+                views = network.bind(weights);
+            } else {
+                views = DeviceVectors.upload(library, table, matrices, reader);
+            }
+            return new TorchBackend(digest.digest(), library, network, views);
         } catch (IOException | RuntimeException e) {
             library.close();
             throw e;
+        }
+    }
+
+    private static void read(ParameterTable table, WeightSource source, FlatVector vector, DType type, ByteBuffer out)
+            throws IOException {
+        for (ParameterPiece piece : table.pieces()) {
+            if (piece.vector() != vector.ordinal()) {
+                continue;
+            }
+            ByteBuffer range = out.slice(
+                            Math.toIntExact(piece.offset() * type.bytes()),
+                            Math.toIntExact(piece.length() * type.bytes()))
+                    .order(out.order());
+            if (type == DType.BF16) {
+                source.readBf16(piece.parameter(), piece.first(), range);
+            } else {
+                source.read(piece.parameter(), piece.first(), range);
+            }
         }
     }
 
@@ -76,13 +108,6 @@ record TorchBackend(FlatVectors weights, KernelLibrary library, SteelDecoder net
     @Override
     public Map<String, String> facts() {
         return EvaluationKernels.fingerprint(library, network.table().spec());
-    }
-
-    @Override
-    public Digest128 digest() {
-        DigestStream stream = new DigestStream();
-        weights.buffers().forEach(stream::put);
-        return stream.digest();
     }
 
     @Override

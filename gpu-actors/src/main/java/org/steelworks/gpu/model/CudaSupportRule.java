@@ -2,11 +2,11 @@ package org.steelworks.gpu.model;
 
 import java.util.Optional;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
 
 /** Which head sizes and precisions libtorch's attention kernels support on a GPU. */
 public final class CudaSupportRule {
-    /** Ampere. */
-    private static final int FIRST_WITH_BF16 = 80;
+
     /** The kernels read a head in vectors of this many bytes. */
     private static final int VECTOR_BYTES = 16;
 
@@ -19,7 +19,7 @@ public final class CudaSupportRule {
      */
     public static Optional<String> refusal(int headSize, TrainSpec.Precision precision, int capability) {
         boolean bf16 = precision == TrainSpec.Precision.BF16_MIXED;
-        if (bf16 && capability < FIRST_WITH_BF16) {
+        if (bf16 && capability < GpuBudget.FIRST_WITH_BF16) {
             return Optional.of(
                     "device cuda: precision bf16-mixed needs compute capability 8.0 or newer, and this GPU has "
                             + capability / 10 + "." + capability % 10 + ". Use precision fp32");

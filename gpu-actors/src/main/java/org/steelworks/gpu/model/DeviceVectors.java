@@ -1,8 +1,13 @@
 package org.steelworks.gpu.model;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import org.agrona.BufferUtil;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
@@ -31,8 +36,8 @@ public final class DeviceVectors implements AutoCloseable {
     /** Where all weights but an adapter's are read: the frozen base, or else these vectors themselves. */
     private DeviceVectors base = this;
 
-    /** Element type of vectors that the device alone has. */
-    private DType aloneType = DType.F32;
+    /** The element type of each vector, if the device alone has them. */
+    private Function<FlatVector, DType> aloneType = vector -> DType.F32;
 
     private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host, boolean shared) {
         this.library = library;
@@ -69,10 +74,48 @@ public final class DeviceVectors implements AutoCloseable {
         return vectors;
     }
 
+    /** Supplies weights, one vector after another. */
+    public interface Reader {
+        /** Fills all of {@code out}, which is valid only during the call. */
+        void read(FlatVector vector, ByteBuffer out) throws IOException;
+    }
+
+    /**
+     * Weights that the device alone has. The host holds one vector at a time.
+     *
+     * @param library of a device that does not share the host's memory
+     */
+    public static DeviceVectors upload(KernelLibrary library, ParameterTable table, DType matrices, Reader reader)
+            throws IOException {
+        if (library.memory().placement().shared()) {
+            throw new IllegalArgumentException("a device that shares the host's memory needs no upload");
+        }
+        DeviceVectors weights = new DeviceVectors(library, table, null, false);
+        weights.aloneType = vector -> FlatVectors.type(vector, matrices);
+        ByteBuffer staging = ByteBuffer.allocateDirect(
+                table.vectors().stream().mapToInt(weights::bytes).max().orElseThrow());
+        try {
+            for (FlatVector vector : table.vectors()) {
+                ByteBuffer values = staging.slice(0, weights.bytes(vector)).order(ByteOrder.LITTLE_ENDIAN);
+                reader.read(vector, values);
+                weights.vectors[vector.ordinal()] = weights.scope.own(
+                        library.input(values.clear(), weights.aloneType.apply(vector), vector.length()));
+            }
+        } catch (IOException | RuntimeException e) {
+            weights.close();
+            throw e;
+        } finally {
+            // up to 2 GiB, which the garbage collector might keep while the next model loads
+            BufferUtil.free(staging);
+        }
+        Arrays.fill(weights.loaded, true);
+        return weights;
+    }
+
     /** A bf16 copy of these fp32 vectors, which the device alone has. */
     DeviceVectors narrowed() {
         DeviceVectors copy = new DeviceVectors(library, table, null, false);
-        copy.aloneType = DType.BF16;
+        copy.aloneType = vector -> DType.BF16;
         Arrays.setAll(copy.vectors, v -> copy.scope.own(library.kernel("narrow").call(vectors[v])));
         return copy;
     }
@@ -99,10 +142,12 @@ public final class DeviceVectors implements AutoCloseable {
 
     /** Bytes of the tensors. */
     public long bytes() {
-        return table.vectors().stream()
-                .mapToLong(
-                        vector -> vector.length() * (host == null ? aloneType : host.dtype(vector.ordinal())).bytes())
-                .sum();
+        return table.vectors().stream().mapToLong(this::bytes).sum();
+    }
+
+    private int bytes(FlatVector vector) {
+        DType type = host == null ? aloneType.apply(vector) : host.dtype(vector.ordinal());
+        return Math.toIntExact(vector.length() * type.bytes());
     }
 
     /** The host's memory has changed, or will: each section is to be loaded again. */

@@ -34,7 +34,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
             int headChunkRows,
             long memory) {
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
-        long weights = PassShape.computeWeights(table, train) + shape.reference(table, train);
+        long weights = PassShape.computeWeights(table, train.precision()) + shape.reference(table, train);
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peak(),
                 shape.answers(table.spec(), train));

@@ -76,12 +76,12 @@ public record MemoryPlan(
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         // In fp32 a bucket's master weights are its compute weights: those that are not held are apart.
-        long apart = mixed ? PassShape.computeWeights(table, train) : (elements - held) * FP32;
+        long apart = mixed ? PassShape.computeWeights(table, train.precision()) : (elements - held) * FP32;
         // two or more workers read a bucket's new weights from a copy in shared memory
-        apart += workers - replicas > 1 ? PassShape.computeWeights(table, train) / workers : 0;
+        apart += workers - replicas > 1 ? PassShape.computeWeights(table, train.precision()) / workers : 0;
         if (shape.generated() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
             // the CPU decoder's own copy
-            apart += PassShape.computeWeights(table.base(), train);
+            apart += PassShape.computeWeights(table.base(), train.precision());
         }
         boolean host = train.device() == TrainSpec.Device.CPU;
         long activations = host

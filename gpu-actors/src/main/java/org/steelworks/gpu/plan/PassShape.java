@@ -45,12 +45,12 @@ record PassShape(int rows, int length, long tokens, long logits, boolean entropi
 
     /** Bytes of the weights that the run began with, as a pass reads them: the reference, or LoRA's frozen base. */
     long reference(ParameterTable table, TrainSpec train) {
-        return compares || table.spec().hasLora() ? computeWeights(table.base(), train) : 0;
+        return compares || table.spec().hasLora() ? computeWeights(table.base(), train.precision()) : 0;
     }
 
     /** Bytes of all weights as a pass reads them. */
-    static long computeWeights(ParameterTable table, TrainSpec train) {
-        int matmul = train.precision() == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
+    static long computeWeights(ParameterTable table, TrainSpec.Precision precision) {
+        int matmul = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
         long bytes = 0;
         for (FlatVector vector : table.vectors()) {
             bytes += vector.length() * (vector.kind() == VectorKind.MATMUL ? matmul : FP32);

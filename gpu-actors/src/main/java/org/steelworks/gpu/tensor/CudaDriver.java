@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 /** What NVIDIA's driver and cuBLAS say of the first GPU that this process sees. DJL does not pass it on. Any thread. */
 public final class CudaDriver {
     static final int SUCCESS = 0;
+    private static final int OUT_OF_MEMORY = 2;
+    private static final int DEVICE_UNAVAILABLE = 46;
 
     private static final String DRIVER = "libcuda.so.1";
     /** libtorch has loaded it already. */
@@ -54,11 +56,25 @@ public final class CudaDriver {
         return bytes[0];
     }
 
-    /** Bytes that no process uses. libtorch must have used the GPU on this thread, so that the thread has a context. */
+    /** Bytes that no process uses, once this process has a context. It is 0 if other programs leave no room for one. */
     static long freeBytes() {
-        long[] free = new long[1];
-        require("cuMemGetInfo_v2", free, new long[1]);
-        return free[0];
+        int device = device();
+        Pointer[] context = new Pointer[1];
+        int result = call("cuDevicePrimaryCtxRetain", context, device);
+        if (result == OUT_OF_MEMORY || result == DEVICE_UNAVAILABLE) {
+            return 0;
+        }
+        check(result, "cuDevicePrimaryCtxRetain");
+        try {
+            require("cuCtxPushCurrent_v2", context[0]);
+            long[] free = new long[1];
+            result = call("cuMemGetInfo_v2", free, new long[1]);
+            require("cuCtxPopCurrent_v2", (Object) context);
+            check(result, "cuMemGetInfo_v2");
+            return free[0];
+        } finally {
+            call("cuDevicePrimaryCtxRelease_v2", device);
+        }
     }
 
     /** The newest CUDA version that the driver supports, such as {@code 12.8}. */
@@ -95,7 +111,10 @@ public final class CudaDriver {
     }
 
     private static void require(String function, Object... arguments) {
-        int result = call(function, arguments);
+        check(call(function, arguments), function);
+    }
+
+    private static void check(int result, String function) {
         if (result != SUCCESS) {
             throw new DeviceMissingException("CUDA driver error: " + error(result) + " in " + function);
         }

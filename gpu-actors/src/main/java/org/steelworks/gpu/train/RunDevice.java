@@ -45,6 +45,7 @@ import org.steelworks.gpu.optim.DecayPlan;
 import org.steelworks.gpu.optim.GradientWidening;
 import org.steelworks.gpu.optim.WeightNarrowing;
 import org.steelworks.gpu.plan.DevicePlan;
+import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
@@ -54,6 +55,7 @@ import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.HostPages;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -110,6 +112,9 @@ public final class RunDevice implements AutoCloseable {
         if (placement == host.memory().placement()) {
             return new RunDevice(host, host, setup, source, gradients, judge);
         }
+        if (placement == Placement.CUDA) {
+            requireGpuMemory(setup);
+        }
         KernelLibrary compute = KernelLibrary.open(placement);
         try {
             RunDevice device = new RunDevice(host, compute, setup, source, gradients, judge);
@@ -119,6 +124,20 @@ public final class RunDevice implements AutoCloseable {
             compute.close();
             throw e;
         }
+    }
+
+    private static void requireGpuMemory(RunSetup setup) {
+        int rows = SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA);
+        new TrainingFit(
+                        ParameterTable.of(setup.model()),
+                        setup.train(),
+                        setup.sequenceLength(),
+                        setup.objective(),
+                        rows)
+                .refusal(GpuProbe.require(), 0)
+                .ifPresent(why -> {
+                    throw new DeviceMissingException(why);
+                });
     }
 
     /**

@@ -5,7 +5,7 @@ import org.steelworks.eval.inference.ModelSize;
 /** How much memory the KV caches of a served model get, and the context length that follows. Pure. */
 final class CacheRule {
     /** A model that has no room for this many positions is not served. */
-    private static final int MIN_CONTEXT = 1024;
+    static final int MIN_CONTEXT = 1024;
 
     /** A shortened context is a multiple of this. */
     private static final int PAGE = 64;
@@ -22,7 +22,7 @@ final class CacheRule {
         int longest = size.spec().maxPositions();
         long full = size.cacheBytes(longest);
         long wanted = Math.max(full, Math.min(2L * slots * full, memory / 4));
-        long left = (memory - size.weightBytes()) / 3 * 2;
+        long left = size.cacheRoom(slots, memory) / 3 * 2;
         return Math.max(Math.min(wanted, left), size.cacheBytes(Math.min(longest, MIN_CONTEXT)));
     }
 

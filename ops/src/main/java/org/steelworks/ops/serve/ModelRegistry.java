@@ -18,10 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.core.spec.Thinking;
+import org.steelworks.eval.inference.GpuRoom;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.tensor.GpuProbe;
 
 /**
  * The models that a server has by name. Each is loaded when first asked for; where the memory for all is used up, the one that
@@ -97,6 +100,11 @@ final class ModelRegistry implements AutoCloseable {
 
     private final Map<String, Shelf> shelves = new LinkedHashMap<>();
     private final Settings settings;
+    /** The GPU as it was before the first model; empty on a CPU. */
+    private final Optional<GpuBudget> gpu;
+    /** Bytes for all models on their device. */
+    private final long memory;
+
     private final ExecutorService loader =
             Executors.newSingleThreadExecutor(task -> new Thread(task, "steel-model-loader"));
     private long uses;
@@ -105,6 +113,8 @@ final class ModelRegistry implements AutoCloseable {
     ModelRegistry(List<Place> places, Settings settings) {
         places.forEach(place -> shelves.put(place.name, new Shelf(place)));
         this.settings = settings;
+        this.gpu = settings.device.isGpu() ? GpuProbe.find() : Optional.empty();
+        this.memory = Math.min(settings.memory, gpu.map(GpuBudget::usableBytes).orElse(Long.MAX_VALUE));
     }
 
     /** All names, the first one first. */
@@ -186,7 +196,7 @@ final class ModelRegistry implements AutoCloseable {
             long[] need = new long[1];
             ModelChoice choice = new ModelChoice(place.path, place.tokenizer, place.base, Thinking.AUTO);
             ServedModel model = ServedModel.load(choice, settings.device, this::limits, size -> {
-                need[0] = size.weightBytes() - size.shared().bytes() + textBytes(limits(size));
+                need[0] = ownBytes(place.name, size);
                 makeRoom(place.name, need[0], size.shared());
             });
             synchronized (this) {
@@ -196,9 +206,10 @@ final class ModelRegistry implements AutoCloseable {
             }
             if (model.isShortened()) {
                 LOG.warn(
-                        "model {} is served with a context of {} tokens; a longer one needs more --memory",
+                        "model {} is served with a context of {} tokens; a longer one needs more {}",
                         place.name,
-                        model.longest());
+                        model.longest(),
+                        isLimitedByGpu() ? "free GPU memory" : "--memory");
             }
             return model;
         } catch (IOException | RuntimeException | LinkageError e) {
@@ -213,12 +224,25 @@ final class ModelRegistry implements AutoCloseable {
         }
     }
 
-    private static long textBytes(SharedGenerator.Limits limits) {
-        return limits.memory() + limits.remembered();
+    private boolean isLimitedByGpu() {
+        return memory < settings.memory;
+    }
+
+    /** What a model takes besides shared weights. One that cannot run on the GPU is refused before it displaces others. */
+    private long ownBytes(String name, ModelSize size) {
+        gpu.flatMap(card -> GpuRoom.refusal(name, size, card, settings.slots, CacheRule.MIN_CONTEXT))
+                .ifPresent(why -> {
+                    throw ApiError.failed(why);
+                });
+        SharedGenerator.Limits limits = limits(size);
+        long bytes = size.bytes(settings.slots, limits.memory() + limits.remembered())
+                - size.shared().bytes();
+        // a model that fits only with the GPU's reserve gets the whole GPU
+        return isLimitedByGpu() ? Math.min(bytes, memory) : bytes;
     }
 
     private SharedGenerator.Limits limits(ModelSize size) {
-        long texts = CacheRule.bytes(size, settings.slots, settings.memory);
+        long texts = CacheRule.bytes(size, settings.slots, memory);
         return new SharedGenerator.Limits(settings.slots, settings.waiting, texts, texts / 2);
     }
 
@@ -235,7 +259,7 @@ final class ModelRegistry implements AutoCloseable {
                                 .sum()
                         + bases.stream().mapToLong(ModelSize.Shared::bytes).sum();
                 long bytes = own + (bases.contains(base) ? 0 : base.bytes());
-                if (used + bytes <= settings.memory) {
+                if (used + bytes <= memory) {
                     return;
                 }
                 unused = shelves.values().stream()
@@ -254,8 +278,7 @@ final class ModelRegistry implements AutoCloseable {
     }
 
     private ApiError tooLarge(String name, long bytes, long used) {
-        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's "
-                + mebibytes(settings.memory);
+        String sizes = "the model " + name + " needs " + mebibytes(bytes) + " MiB of the server's " + mebibytes(memory);
         return used == 0
                 ? ApiError.failed(sizes + ": start the server with more --memory, or with fewer --slots")
                 : ApiError.notYet(sizes + ", and " + mebibytes(used) + " are in use: try again in a moment");

@@ -116,7 +116,7 @@ public final class ServeCommand implements Callable<Integer> {
             names = "--memory",
             paramLabel = "SIZE",
             description = "Memory limit for all models and their KV caches, such as 8GiB (default: two thirds of this"
-                    + " machine's memory).")
+                    + " machine's memory, or the GPU's free memory with --device cuda).")
     private String memory;
 
     @Option(
@@ -219,6 +219,10 @@ public final class ServeCommand implements Callable<Integer> {
     }
 
     private long bytes() {
+        if (device.chosen().isGpu()) {
+            // the server lowers this to the GPU's free memory
+            return memory == null ? Long.MAX_VALUE : ServeSystemSettings.bytes(memory);
+        }
         if (memory == null) {
             return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
                             .getTotalMemorySize()

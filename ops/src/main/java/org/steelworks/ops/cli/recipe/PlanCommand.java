@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.BucketPlan;
@@ -19,13 +19,14 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelException;
 import org.steelworks.gpu.plan.DevicePlan;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.TrafficPlan;
-import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.jobs.data.SourcePasses;
@@ -143,7 +144,8 @@ public final class PlanCommand implements Callable<Integer> {
             HubRecipes.downloadTokenizer(spec, read);
         }
         Workload workload = Workload.of(run);
-        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout);
+        Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
+        ObjectNode plan = plan(run.withSteps(workload.steps()), workload, layout, gpu);
         boolean encoded = dir != null && run.kind().tunes() && run.fork() == null;
         SourcePasses passes = encoded ? TuningRun.passes(run, dir) : RecipePasses.of(read, workload);
         put(plan.putArray("sources"), passes);
@@ -161,6 +163,7 @@ public final class PlanCommand implements Callable<Integer> {
         List<RecipeFiles.Missing> missing = RecipeFiles.missing(read);
         missing.forEach(each -> spec.commandLine().getErr().println(each.problem()));
         List<String> misfits = misfits(plan, layout.onHost());
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.longest())::shortage).ifPresent(misfits::add);
         misfits.forEach(misfit -> spec.commandLine().getErr().println("does not fit: " + misfit));
         if (misfits.isEmpty()) {
             warnOfLoss(plan, layout);
@@ -214,13 +217,6 @@ public final class PlanCommand implements Callable<Integer> {
                     + PlanText.size(available)
                     + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
         }
-        long onDevice = plan.at("/device_memory_per_worker/total").asLong();
-        long ofDevice = plan.path("device_memory_bytes").asLong(Long.MAX_VALUE);
-        if (onDevice > ofDevice) {
-            misfits.add("a worker needs " + PlanText.size(onDevice) + " of GPU memory, the GPU has "
-                    + PlanText.size(ofDevice)
-                    + "; lower train.micro_batch and raise train.accumulate, or set train.recompute_layers");
-        }
         return misfits;
     }
 
@@ -236,13 +232,13 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    private ObjectNode plan(RunSpec run, Workload workload, Layout layout) throws IOException {
+    private ObjectNode plan(RunSpec run, Workload workload, Layout layout, Optional<GpuBudget> gpu) throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
-        OptionalLong gpu = train.device() == TrainSpec.Device.CUDA ? deviceMemory() : OptionalLong.empty();
-        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.longest(), gpu.orElse(0));
+        long free = gpu.map(GpuBudget::freeBytes).orElse(0L);
+        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.longest(), free);
         MemoryPlan memory = needs.host();
         ObjectNode plan = JsonNodeFactory.instance.objectNode();
         plan.put("parameters", table.base().elements());
@@ -281,12 +277,13 @@ public final class PlanCommand implements Callable<Integer> {
                     .put("gradients", device.gradients())
                     .put("activations", device.activations())
                     .put("total", device.total());
-            gpu.ifPresent(bytes -> plan.put("device_memory_bytes", bytes));
+            gpu.ifPresent(
+                    card -> plan.put("device_memory_bytes", card.totalBytes()).put("device_free_bytes", free));
             plan.put("partial_sums_on_host", needs.offloadsSums());
         }
         plan.put("leaves_per_worker", needs.leaves());
         if (workers > 1) {
-            oneFewer(plan, workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), gpu.orElse(0)));
+            oneFewer(plan, workers, needs, WorkerNeeds.of(run, workers - 1, workload.longest(), free));
         }
         long checkpoint = table.elements() * STATE_BYTES;
         NetworkPlan network = machines > 1 ? network(plan, run, layout) : null;
@@ -345,11 +342,8 @@ public final class PlanCommand implements Callable<Integer> {
         }
     }
 
-    private OptionalLong deviceMemory() {
-        if (gpuMemory != null) {
-            return OptionalLong.of((long) (gpuMemory * (1L << 30)));
-        }
-        return CudaDriver.unavailable().isEmpty() ? OptionalLong.of(CudaDriver.memoryBytes()) : OptionalLong.empty();
+    private Optional<GpuBudget> gpu() {
+        return gpuMemory == null ? GpuProbe.find() : Optional.of(GpuBudget.ofSize((long) (gpuMemory * (1L << 30))));
     }
 
     /** Measures the data plane, and adds what a step sends between machines. */

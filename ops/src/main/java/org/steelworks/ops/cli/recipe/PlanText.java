@@ -41,6 +41,10 @@ final class PlanText {
             printMemory(out, "memory of its device", plan.path("device_memory_per_worker"));
             JsonNode has = plan.path("device_memory_bytes");
             row(out, "  the GPU has", has.isMissingNode() ? "unknown here; use --gpu-memory" : size(has.asLong()));
+            long free = plan.path("device_free_bytes").asLong();
+            if (free < has.asLong()) {
+                row(out, "  free now", size(free));
+            }
             if (plan.path("partial_sums_on_host").asBoolean()) {
                 row(out, "  partial sums", "on the host; a GPU with room for them adds them itself, which is faster");
             }

@@ -6,18 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Origin;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceSettings;
-import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
@@ -108,8 +102,18 @@ public final class LocalTraining {
         }
         // the run's recipe keeps the threads that it began with: its chapters say how many it has now
         String text = there == null ? recipe.resolvedYaml() : RunThreads.in(recipe.resolvedYaml(), there.recorded());
-        requireDevice(recipe.spec());
+
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), devices(recipe));
+        if (recipe.spec().train().device() == TrainSpec.Device.CUDA) {
+            GpuBudget first = DeviceCheck.requireGpu(recipe.spec());
+            if (!holdsRun(folder)) {
+                // other GPUs may be free, and each worker checks its own
+                DeviceCheck.requireMemory(
+                        recipe.spec(),
+                        slots > 1 ? first.idle() : first,
+                        command.commandLine().getErr());
+            }
+        }
         if (holdsRun(folder)) {
             RepeatedSteps.of(folder, RunFolder.checkpoints(folder, recipe.spec().checkpoint()))
                     .sentence()
@@ -173,25 +177,6 @@ public final class LocalTraining {
         return recipe.spec().train().device() == TrainSpec.Device.CUDA
                 ? Math.max(1, CudaDevices.here().names().size())
                 : Runtime.getRuntime().availableProcessors();
-    }
-
-    /** On a machine without the wanted device workers would be refused, and others waited for, which do not come here. */
-    private static void requireDevice(RunSpec run) {
-        if (run.train().device() != TrainSpec.Device.CPU) {
-            try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
-                thread.call("look for the device", () -> {
-                    try (KernelLibrary library =
-                            KernelLibrary.open(Placement.of(run.train().device()))) {
-                        new SteelDecoder(
-                                        library,
-                                        ParameterTable.of(run.model().spec()),
-                                        run.train().precision())
-                                .close();
-                    }
-                    return null;
-                });
-            }
-        }
     }
 
     /** Whether the last run came to its end, and was not stopped before. */

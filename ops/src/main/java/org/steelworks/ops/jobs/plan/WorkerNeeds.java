@@ -7,6 +7,7 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
@@ -39,6 +40,13 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
         }
         DevicePlan device = DevicePlan.of(table, train, leaves, length, run.objective(), rows, deviceBytes);
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
+    }
+
+    /** What any worker of the run needs of a GPU, with sequences of up to {@code length} positions. */
+    public static TrainingFit onGpu(RunSpec run, int length) {
+        ParameterTable table = ParameterTable.of(run.model().spec());
+        int rows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
+        return new TrainingFit(table, run.train(), length, run.objective(), rows);
     }
 
     /** Whether the host adds leaves that a larger GPU would add itself. */

@@ -1,0 +1,61 @@
+package org.steelworks.eval.inference;
+
+import java.util.Optional;
+import org.steelworks.gpu.model.CudaSupportRule;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.InferenceFit;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+
+/** How a model divides the GPU memory that was free when it was loaded. Pure. */
+public final class GpuRoom {
+    /** A model is loaded if it has room for a sequence of this length. */
+    private static final int MIN_POSITIONS = 64;
+
+    /** The prefix cache gets this part of the memory for KV caches. */
+    private static final int PREFIX_DIVISOR = 3;
+
+    private final String name;
+    private final ModelSize size;
+    private final GpuBudget gpu;
+    private final InferenceFit oneRow;
+
+    private GpuRoom(String name, ModelSize size, GpuBudget gpu) {
+        this.name = name;
+        this.size = size;
+        this.gpu = gpu;
+        this.oneRow = size.onGpu(1);
+    }
+
+    /** @throws DeviceMissingException when the GPU cannot compute the model, or cannot hold it */
+    static GpuRoom require(String name, ModelSize size, GpuBudget gpu) {
+        refusal(name, size, gpu, 1, MIN_POSITIONS).ifPresent(why -> {
+            throw new DeviceMissingException(why);
+        });
+        return new GpuRoom(name, size, gpu);
+    }
+
+    /** Why a GPU cannot run the model with a sequence of so many positions, and what to do; empty if it can. */
+    public static Optional<String> refusal(String name, ModelSize size, GpuBudget gpu, int rows, int positions) {
+        return CudaSupportRule.refusal(
+                        size.spec().attention().headSize(), size.device().precision(), gpu.capability())
+                .or(() -> size.onGpu(rows).refusal(gpu, positions).map(needs -> "the model " + name + " " + needs));
+    }
+
+    long prefixBytes() {
+        return oneRow.cacheRoom(gpu.usableBytes()) / PREFIX_DIVISOR;
+    }
+
+    /** Bytes for the KV caches of open sequences, beside a full prefix cache. */
+    long openBytes(int rows) {
+        InferenceFit fit = rows == 1 ? oneRow : size.onGpu(rows);
+        return Math.max(0, fit.cacheRoom(gpu.usableBytes()) - prefixBytes());
+    }
+
+    /** @throws DeviceMissingException when a sequence cannot fit even alone */
+    void requireSequence(int positions) {
+        oneRow.sequenceRefusal(gpu, positions).ifPresent(needs -> {
+            throw new DeviceMissingException(
+                    "with a sequence of " + positions + " tokens, the model " + name + " " + needs);
+        });
+    }
+}

@@ -1,0 +1,43 @@
+package org.steelworks.eval.inference;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
+
+class TorchBackendTest {
+    /** Its head is rounded in more than one piece. */
+    private static final ModelSpec MODEL = ModelSpec.builder()
+            .vocabSize(9000)
+            .hiddenSize(32)
+            .layers(2)
+            .maxPositions(16)
+            .heads(4, 2)
+            .feedForward(FeedForwardSpec.swiGlu(48))
+            .build();
+
+    @Test
+    void weightsThatAreLoadedInPiecesEqualThoseRoundedAtOnce() throws IOException {
+        DigestStream whole = new DigestStream();
+        FlatVectors.initial(ParameterTable.of(MODEL), 1).narrowed().buffers().forEach(whole::put);
+        int[] ids = {3, 8999, 17};
+
+        try (LanguageModel inPlace = load(Placement.HOST);
+                LanguageModel uploaded = load(Placement.HOST_APART)) {
+            assertThat(inPlace.digest()).isEqualTo(whole.digest());
+            assertThat(uploaded.digest()).isEqualTo(whole.digest());
+            assertThat(uploaded.nextTokenLogits(ids, () -> false)).isEqualTo(inPlace.nextTokenLogits(ids, () -> false));
+        }
+    }
+
+    private static LanguageModel load(Placement placement) throws IOException {
+        return LanguageModel.untrained(MODEL, 1, null, new ModelDevice(placement, 1, TrainSpec.Precision.BF16_MIXED));
+    }
+}

@@ -1,0 +1,68 @@
+package org.steelworks.gpu.plan;
+
+import java.util.Locale;
+import org.steelworks.core.spec.TrainSpec;
+
+/**
+ * What one GPU offers. Settings are chosen to fit {@link #usableBytes}, but work is refused only beyond {@link #freeBytes}.
+ * {@link TrainingFit} and {@link InferenceFit} give the needs. Pure.
+ *
+ * @param capability 80 for 8.0
+ * @param freeBytes what remains beside other programs and this process's CUDA context
+ */
+public record GpuBudget(int capability, long totalBytes, long freeBytes) {
+    /** The capability of Ampere. */
+    public static final int FIRST_WITH_BF16 = 80;
+
+    private static final long GIB = 1L << 30;
+
+    /** Up to this much is left for kernels, cuBLAS and the allocator's fragments. */
+    private static final long MAX_RESERVE = GIB;
+
+    private static final int RESERVE_DIVISOR = 16;
+
+    /** A GPU with bf16 and nothing on it, of which only the size is known. */
+    public static GpuBudget ofSize(long bytes) {
+        return new GpuBudget(FIRST_WITH_BF16, bytes, bytes);
+    }
+
+    /** The same GPU without other programs. */
+    public GpuBudget idle() {
+        return new GpuBudget(capability, totalBytes, totalBytes);
+    }
+
+    public boolean hasBf16() {
+        return capability >= FIRST_WITH_BF16;
+    }
+
+    /** The free memory that tensors may be planned to fill. */
+    public long usableBytes() {
+        return freeBytes - Math.min(MAX_RESERVE, freeBytes / RESERVE_DIVISOR);
+    }
+
+    /** Whether bf16-mixed could replace this precision. */
+    boolean canNarrow(TrainSpec.Precision precision) {
+        return hasBf16() && precision == TrainSpec.Precision.FP32;
+    }
+
+    /**
+     * The end of a sentence that begins with "X needs": both sizes, and what to do.
+     *
+     * @param setting what makes the work fit the free memory; null if nothing does
+     */
+    String shortage(long needed, String setting) {
+        String has = freeBytes < totalBytes ? size(freeBytes) + " free of " + size(totalBytes) : size(totalBytes);
+        String stop = freeBytes < totalBytes && needed <= idle().usableBytes()
+                ? "stop the other programs on the GPU (nvidia-smi lists them), or "
+                : "";
+        String otherwise = "use a smaller model or a larger GPU" + (hasBf16() ? "" : " (this one has no bf16)");
+        return size(needed) + " of GPU memory, the GPU has " + has + ": " + stop
+                + (setting == null ? otherwise : setting);
+    }
+
+    private static String size(long bytes) {
+        return bytes >= GIB
+                ? String.format(Locale.ROOT, "%.2f GiB", bytes / (double) GIB)
+                : String.format(Locale.ROOT, "%.2f MiB", bytes / (double) (1 << 20));
+    }
+}

@@ -1,0 +1,86 @@
+package org.steelworks.gpu.plan;
+
+import java.util.Optional;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+
+/** Whether a model fits a GPU for inference, and how much memory remains for its KV caches. Pure. */
+public final class InferenceFit {
+    private final DecodingPlan decoding;
+    private final long weights;
+    private final int rows;
+
+    /**
+     * @param model an adapter takes no memory, because it is merged into its base
+     * @param rows of a decoding step
+     */
+    public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int rows) {
+        this.decoding = new DecodingPlan(model.base(), TrainSpec.Device.CUDA, precision);
+        this.weights = weightBytes(model, precision);
+        this.rows = rows;
+    }
+
+    /** The weights as libtorch holds them, on any device. */
+    public static long weightBytes(ModelSpec model, TrainSpec.Precision precision) {
+        return PassShape.computeWeights(ParameterTable.of(model.base()), precision);
+    }
+
+    /** The estimated peak with KV caches of so many bytes in all. */
+    public long bytes(long caches) {
+        int context = (int) Math.min(decoding.model().maxPositions(), caches / decoding.cacheBytes(1));
+        return weights + caches + decoding.workingBytes(rows, context, caches);
+    }
+
+    /** The most bytes of KV caches, including the prefix cache, with which the model fits {@code memory}. */
+    public long cacheRoom(long memory) {
+        long low = 0;
+        // the bound keeps the sums from overflowing where memory has no limit
+        long high = Math.min(memory, Long.MAX_VALUE / 4) - weights;
+        while (low < high) {
+            long middle = high - (high - low) / 2;
+            if (bytes(middle) <= memory) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+
+    /** Both sizes and what to change, if the model with one sequence of this length does not fit. It begins with "needs". */
+    public Optional<String> refusal(GpuBudget gpu, int positions) {
+        long needed = withSequence(positions);
+        return needed <= gpu.freeBytes()
+                ? Optional.empty()
+                : Optional.of("needs " + gpu.shortage(needed, remedy(gpu, positions)));
+    }
+
+    /** The same for a sequence of a loaded model. Only exact sizes decide, so nothing that could fit is refused. */
+    public Optional<String> sequenceRefusal(GpuBudget gpu, int positions) {
+        if (weights + decoding.cacheBytes(positions) <= gpu.freeBytes()) {
+            return Optional.empty();
+        }
+        long longest = cacheRoom(gpu.usableBytes()) / decoding.cacheBytes(1);
+        String setting = remedy(gpu, positions);
+        if (setting == null && longest > 0) {
+            setting = "limit the prompt and the new tokens to " + longest + " tokens together";
+        }
+        return Optional.of("needs " + gpu.shortage(withSequence(positions), setting));
+    }
+
+    private long withSequence(int positions) {
+        return bytes(decoding.cacheBytes(Math.min(positions, decoding.model().maxPositions())));
+    }
+
+    /** Null if no setting helps. */
+    private String remedy(GpuBudget gpu, int positions) {
+        if (gpu.canNarrow(decoding.precision())
+                && new InferenceFit(decoding.model(), TrainSpec.Precision.BF16_MIXED, rows).withSequence(positions)
+                        <= gpu.freeBytes()) {
+            return "use --precision bf16-mixed";
+        }
+        long alone = new InferenceFit(decoding.model(), decoding.precision(), 1).withSequence(positions);
+        return alone <= gpu.freeBytes() ? "use fewer --slots" : null;
+    }
+}

@@ -1,0 +1,120 @@
+package org.steelworks.gpu.plan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.TrainSpec;
+
+/**
+ * Whether a worker of a run fits a GPU, and which settings would make it fit. Pure.
+ *
+ * @param length positions of the longest sequence
+ * @param objective null for plain text
+ * @param headChunkRows rows of logits that exist at a time
+ */
+public record TrainingFit(
+        ParameterTable table, TrainSpec train, int length, ObjectiveSpec objective, int headChunkRows) {
+    /** The activations are an estimate, which is trusted to within this share. */
+    private static final double ERROR = 0.25;
+
+    /** The estimated peak. Partial sums do not count, because they move to the host where there is no room. */
+    public long bytes() {
+        return plan(length, headChunkRows).total();
+    }
+
+    /** Whether it fits even if the estimate is too low. This is the test for choosing settings. */
+    public boolean fits(GpuBudget gpu) {
+        DevicePlan plan = plan(length, headChunkRows);
+        return plan.total() + ERROR * plan.activations() <= gpu.usableBytes();
+    }
+
+    /** Both sizes and what to change, if the estimate exceeds the free memory. */
+    public Optional<String> shortage(GpuBudget gpu) {
+        return bytes() <= gpu.freeBytes()
+                ? Optional.empty()
+                : Optional.of("a worker needs about " + gpu.shortage(bytes(), remedy(gpu)));
+    }
+
+    /**
+     * The {@link #shortage}, if the run cannot fit even if the estimate is too high.
+     *
+     * @param reached a length that the rows of a fine-tuning run are known to reach, or 0
+     */
+    public Optional<String> refusal(GpuBudget gpu, int reached) {
+        // the head may skip the tokens of prompts
+        DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(reached, 1);
+        double least = plan.weights() + plan.gradients() + (1 - ERROR) * certainShare() * plan.activations();
+        return least > gpu.freeBytes() ? shortage(gpu) : Optional.empty();
+    }
+
+    /** Generated answers may end at once, and the two rows of a pair may share nearly all tokens. */
+    private double certainShare() {
+        if (objective == null) {
+            return 1;
+        }
+        return objective.grpo() != null ? 0 : 1.0 / objective.rows();
+    }
+
+    private DevicePlan plan(int positions, int logitRows) {
+        return DevicePlan.of(table, train, 1, positions, objective, logitRows, 0);
+    }
+
+    /** Null if no setting helps. */
+    private String remedy(GpuBudget gpu) {
+        TrainSpec.Precision narrowest =
+                gpu.canNarrow(train.precision()) ? TrainSpec.Precision.BF16_MIXED : train.precision();
+        for (TrainSpec.Precision precision : List.of(train.precision(), narrowest)) {
+            for (int recomputed : List.of(train.recomputeLayers(), table.spec().layers())) {
+                for (int micro = train.microBatch(); micro > 0; micro--) {
+                    if (train.leafSequences() % micro == 0) {
+                        TrainSpec other = train.withPass(precision, micro, recomputed);
+                        if (with(other, length).fits(gpu)) {
+                            return "set " + String.join(", ", changes(other));
+                        }
+                    }
+                }
+            }
+        }
+        return smallerWork(gpu, train.withPass(narrowest, 1, table.spec().layers()));
+    }
+
+    /** What helps where the leanest pass is still too large; null if nothing does. */
+    private String smallerWork(GpuBudget gpu, TrainSpec leanest) {
+        List<String> changes = changes(leanest);
+        String also = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);
+        DevicePlan plan = with(leanest, length).plan(length, headChunkRows);
+        if (plan.weights() + plan.gradients() < gpu.usableBytes() && objective != null && objective.grpo() != null) {
+            return "lower grpo.completions or grpo.new_tokens" + also;
+        }
+        for (int shorter = length / 2; shorter > 0; shorter /= 2) {
+            if (with(leanest, shorter).fits(gpu)) {
+                return "lower data.sequence_length to " + shorter + also;
+            }
+        }
+        boolean loraHelps = objective != null
+                && !table.spec().hasLora()
+                && PassShape.computeWeights(table, leanest.precision()) < gpu.usableBytes();
+        return loraHelps ? "train a LoRA adapter with lora.rank=16" + also : null;
+    }
+
+    private TrainingFit with(TrainSpec other, int positions) {
+        return new TrainingFit(table, other, positions, objective, headChunkRows);
+    }
+
+    private List<String> changes(TrainSpec other) {
+        List<String> changes = new ArrayList<>();
+        if (other.precision() != train.precision()) {
+            changes.add("train.precision=" + other.precision().key());
+        }
+        if (other.microBatch() != train.microBatch()) {
+            changes.add("train.micro_batch=" + other.microBatch());
+            changes.add("train.accumulate=" + other.accumulate());
+        }
+        if (other.recomputeLayers() != train.recomputeLayers()) {
+            changes.add("train.recompute_layers=" + other.recomputeLayers());
+        }
+        return changes;
+    }
+}

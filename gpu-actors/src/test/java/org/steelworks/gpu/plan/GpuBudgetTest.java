@@ -1,0 +1,94 @@
+package org.steelworks.gpu.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
+import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
+
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
+
+class GpuBudgetTest {
+    private static final long GIB = 1L << 30;
+    private static final GpuBudget CARD = GpuBudget.ofSize(24 * GIB);
+    private static final ObjectiveSpec SFT = new ObjectiveSpec(RunKind.SFT, 8193, null, null);
+
+    /** Llama 3.1 8B, with biases for query, key and value. */
+    private static final ModelSpec MODEL = ModelSpec.builder()
+            .vocabSize(128_256)
+            .hiddenSize(4096)
+            .layers(32)
+            .maxPositions(131_072)
+            .heads(32, 8)
+            .feedForward(FeedForwardSpec.swiGlu(14_336))
+            .build();
+
+    private static TrainingFit training(int length, ObjectiveSpec objective) {
+        return new TrainingFit(
+                ParameterTable.of(MODEL),
+                MemoryPlanTest.train(BF16_MIXED, 0, TrainSpec.Device.CUDA),
+                length,
+                objective,
+                4096);
+    }
+
+    @Test
+    void cachesGetWhatTheWeightsLeave() {
+        InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 8);
+        long caches = fit.cacheRoom(CARD.usableBytes());
+
+        // the published number of parameters, and the biases
+        assertThat(InferenceFit.weightBytes(MODEL, FP32)).isEqualTo(4 * (8_030_261_248L + 32 * 6144));
+        assertThat(caches).isBetween(5 * GIB, 7 * GIB);
+        assertThat(fit.bytes(caches)).isLessThanOrEqualTo(23 * GIB);
+        assertThat(fit.cacheRoom(8 * GIB)).isZero();
+    }
+
+    @Test
+    void inferenceIsOnlyAdvisedWhatHelps() {
+        InferenceFit wide = new InferenceFit(MODEL, FP32, 1);
+        InferenceFit narrow = new InferenceFit(MODEL, BF16_MIXED, 1);
+
+        assertThat(narrow.refusal(CARD, 64)).isEmpty();
+        assertThat(wide.refusal(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
+        assertThat(wide.refusal(new GpuBudget(75, 24 * GIB, 24 * GIB), 64).orElseThrow())
+                .endsWith("(this one has no bf16)");
+        assertThat(narrow.refusal(new GpuBudget(89, 24 * GIB, 12 * GIB), 64).orElseThrow())
+                .contains("has 12.00 GiB free of 24.00 GiB: stop the other programs");
+        assertThat(narrow.refusal(new GpuBudget(89, 12 * GIB, 6 * GIB), 64).orElseThrow())
+                .doesNotContain("stop");
+    }
+
+    @Test
+    void aSequenceIsRefusedOnlyIfItsCacheCannotFit() {
+        InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 1);
+
+        // 128 KiB for a token, beside 15.94 GiB of weights
+        assertThat(fit.sequenceRefusal(CARD, 65_536)).isEmpty();
+        assertThat(fit.sequenceRefusal(CARD, 67_000).orElseThrow()).contains("limit the prompt and the new tokens to");
+    }
+
+    @Test
+    void aRunJustAboveTheEstimateIsNotRefused() {
+        TrainingFit fit = training(2048, null);
+        GpuBudget tight = GpuBudget.ofSize(fit.bytes() - GIB);
+
+        assertThat(fit.fits(tight)).isFalse();
+        assertThat(fit.shortage(tight).orElseThrow()).endsWith("set train.micro_batch=1, train.accumulate=8");
+        assertThat(fit.refusal(tight, 0)).isEmpty();
+    }
+
+    @Test
+    void fineTuningIsRefusedOnlyForRowsThatItHas() {
+        GpuBudget card = GpuBudget.ofSize(80 * GIB);
+
+        assertThat(training(8192, SFT).refusal(card, 0)).isEmpty();
+        assertThat(training(8192, SFT).refusal(card, 8192).orElseThrow()).contains("train.recompute_layers=32");
+        assertThat(training(8192, null).refusal(card, 0)).isPresent();
+        assertThat(training(512, SFT).refusal(CARD, 0).orElseThrow()).contains("lora.rank");
+    }
+}

@@ -1,0 +1,50 @@
+package org.steelworks.ops.cli.train;
+
+import java.io.PrintWriter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.TrainingFit;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.GpuProbe;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.jobs.finetune.Workload;
+import org.steelworks.ops.jobs.plan.WorkerNeeds;
+
+/** Refuses a run that this machine's GPU cannot compute, before a node starts. */
+final class DeviceCheck {
+    private DeviceCheck() {}
+
+    /** @throws DeviceMissingException without a GPU that supports the run's model and precision */
+    static GpuBudget requireGpu(RunSpec run) {
+        try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
+            return thread.call("look for the device", () -> {
+                try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
+                    new SteelDecoder(
+                                    library,
+                                    ParameterTable.of(run.model().spec()),
+                                    run.train().precision())
+                            .close();
+                }
+                return GpuProbe.require();
+            });
+        }
+    }
+
+    /** Refuses a run that cannot fit, and warns of one that probably does not. */
+    static void requireMemory(RunSpec run, GpuBudget gpu, PrintWriter err) {
+        if (WorkerNeeds.onGpu(run, run.data().sequenceLength()).fits(gpu)) {
+            return;
+        }
+        Workload workload = Workload.of(run);
+        TrainingFit fit = WorkerNeeds.onGpu(run, workload.longest());
+        fit.refusal(gpu, workload.samples().isEmpty() ? 0 : workload.length()).ifPresent(why -> {
+            throw new DeviceMissingException(why);
+        });
+        fit.shortage(gpu).ifPresent(why -> err.println("warning: " + why));
+    }
+}
