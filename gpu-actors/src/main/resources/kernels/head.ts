@@ -177,10 +177,19 @@ def head_alternatives(self: __torch__.Kernels, before_11D: Tensor, h_1SD: Tensor
   S = torch.size(h_1SD, 1)
   h = torch.cat([before_11D, torch.slice(h_1SD, 1, 0, S - 1)], 1)
   x = (self).normed(h, (self).reciprocal_rms(h, eps, ), gain, )
-  logits = (self).chunk_logits(torch.view(x, [-1, D]), (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
-  best, ids, = torch.topk(logits, int(count[0]), -1, True, True)
-  losses = (self).chunk_loss(logits, torch.view(targets_1S, [-1, 1]), 0., )
-  return torch.cat([torch.neg(losses[0]), torch.sub(best, losses[1]), torch.to(ids, 6)], 1)
+  C = S
+  if ops.prim.is_cuda(x):
+    # A GPU reads long chunks of a prompt. DecodingPlan.java counts on this bound.
+    C = 256
+  rows = torch.split(torch.view(x, [-1, D]), C)
+  targets = torch.split(torch.view(targets_1S, [-1, 1]), C)
+  found = annotate(List[Tensor], [])
+  for i in range(torch.len(rows)):
+    logits = (self).chunk_logits(rows[i], (self).row_blocks(weight, more, 0, 1, D, ), 1., narrow, )
+    best, ids, = torch.topk(logits, int(count[0]), -1, True, True)
+    losses = (self).chunk_loss(logits, targets[i], 0., )
+    torch.append(found, torch.cat([torch.neg(losses[0]), torch.sub(best, losses[1]), torch.to(ids, 6)], 1))
+  return torch.cat(found, 0)
 
 # The rows of x at one position per sequence: [B, S, D] -> [B, 1, D].
 def last_rows(self: __torch__.Kernels, h_BSD: Tensor) -> Tensor:

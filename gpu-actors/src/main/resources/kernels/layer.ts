@@ -305,8 +305,10 @@ def attend_cached(self: __torch__.Kernels, heads_1SHE: Tensor, keys: Tensor, val
 
 # The same for a row of each sequence; see layer_cached.
 def attend_sequences(self: __torch__.Kernels, heads_BSHE: Tensor, pasts: Tensor, caches: List[Tensor], dims: List[int]) -> Tensor:
-  n = torch.len(caches) // 2
-  if torch.size(heads_BSHE, 0) == 1:
+  n = torch.size(pasts, 0)
+  if torch.dim(caches[0]) == 3:
+    attended = (self).attend_pooled(heads_BSHE, pasts, caches[0], caches[1], dims, )
+  elif torch.size(heads_BSHE, 0) == 1:
     attended = (self).attend_cached(heads_BSHE, caches[0], caches[1], int(pasts[0]), dims, )
   else:
     attended = torch.zeros_like(torch.transpose(torch.slice(heads_BSHE, 2, 0, (self).query_heads(dims, )), 1, 2))
@@ -316,12 +318,13 @@ def attend_sequences(self: __torch__.Kernels, heads_BSHE: Tensor, pasts: Tensor,
   return attended
 
 # A layer on new positions of several sequences. caches = keys of each, then values of each; rows of h beyond them are idle.
+# With a pool, caches = [pool, bounds] and pasts = the sequences' ends in the pool: see kv_pool.ts.
 # What one row's attention computes depends on that row alone, all else on the number of rows.
 def layer_cached(self: __torch__.Kernels, h_BSD: Tensor, matmul: Tensor, plain: Tensor, cos: Tensor, sin: Tensor, pasts: Tensor, layout: Tensor, eps: Tensor, caches: List[Tensor]) -> Tensor:
   dims = (self).read_layout(layout, )
   parts = (self).matmul_parts(matmul, dims, )
   plains = (self).plain_parts(plain, dims, )
-  n = torch.len(caches) // 2
+  n = torch.size(pasts, 0)
   heads_BSHE = (self).attention_before(h_BSD, parts, plains, cos, sin, dims, eps, )[1]
   attended = (self).attend_sequences(heads_BSHE, pasts, caches, dims, )
   h1 = (self).add_attended(h_BSD, attended, parts, dims, )

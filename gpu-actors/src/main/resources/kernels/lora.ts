@@ -9,9 +9,9 @@ def qkv_widths(self: __torch__.Kernels, dims: List[int]) -> List[int]:
   kv = (self).kv_heads(dims, ) * (self).head_size(dims, )
   return [(self).query_heads(dims, ) * (self).head_size(dims, ), kv, kv]
 
-# In place: y + x w.
+# In place: y + x w. In bf16 a CPU rounds the product before it adds, as stored runs did.
 def add_mm(self: __torch__.Kernels, y_NO: Tensor, x_NK: Tensor, w_KO: Tensor, dims: List[int]) -> Tensor:
-  if ops.prim.dtype(x_NK) == 6:
+  if ops.prim.dtype(x_NK) == 6 or (ops.prim.is_cuda(x_NK) and ops.prim.dtype(y_NO) == 15):
     r = torch.addmm_(y_NO, x_NK, w_KO)
   else:
     r = torch.add_(y_NO, (self).product_back(x_NK, w_KO, dims, ))

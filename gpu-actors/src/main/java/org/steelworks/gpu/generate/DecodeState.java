@@ -6,6 +6,9 @@ import java.util.function.BooleanSupplier;
 
 /** One text of a {@link BatchGenerator}: its tokens so far, and what comes next. Device thread only. */
 final class DecodeState {
+    /** New tokens that fit before the array grows. */
+    private static final int FIRST_ROOM = 64;
+
     final Generator.Request request;
     final WritingListener listener;
     final BooleanSupplier cancelled;
@@ -22,7 +25,7 @@ final class DecodeState {
         this.request = request;
         this.listener = listener;
         this.cancelled = cancelled;
-        this.tokens = Arrays.copyOf(prompt, prompt.length + Math.min(room, SequenceState.CHUNK));
+        this.tokens = Arrays.copyOf(prompt, prompt.length + Math.min(room, FIRST_ROOM));
         this.length = prompt.length;
     }
 

@@ -13,14 +13,10 @@ import org.steelworks.gpu.tensor.DeviceTensor;
  * same chunk. Device thread only.
  */
 final class SequenceState implements AutoCloseable {
-    /** Positions of a chunk at the end of a text, of which another text can use what comes before the first difference. */
-    static final int CHUNK = 64;
-    /** Positions of a chunk before that: a product of more rows has less work with each. */
-    static final int WIDE = 128;
-
     final KvCache cache;
     private final int[] tokens;
     private final int scored;
+    private final Chunking chunking;
 
     private final List<TopLogProbs> scores = new ArrayList<>();
     /** Of each whole chunk the output behind its last token, kept where tokens are scored. */
@@ -34,7 +30,8 @@ final class SequenceState implements AutoCloseable {
      * @param tokens the prompt
      * @param scored how many of the most likely tokens each score has; negative without scores
      */
-    SequenceState(int[] tokens, KvCache cache, int scored) {
+    SequenceState(int[] tokens, KvCache cache, int scored, Chunking chunking) {
+        this.chunking = chunking;
         this.tokens = tokens;
         this.cache = cache;
         this.scored = scored;
@@ -57,8 +54,7 @@ final class SequenceState implements AutoCloseable {
 
     /** Where the chunk ends that begins at {@code from}. */
     int chunkEnd(int from) {
-        boolean wide = from % WIDE == 0 && from + WIDE <= tokens.length;
-        return Math.min(tokens.length, from + (wide ? WIDE : CHUNK));
+        return chunking.end(from, tokens.length);
     }
 
     /** Scores of the tokens read, the first one's without meaning. */

@@ -37,7 +37,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public SequenceState open(int[] prompt, int capacity, int scored) {
-        return new SequenceState(prompt, decoder.cache(capacity), scored);
+        return new SequenceState(prompt, decoder.cache(capacity), scored, Chunking.of(decoder.placement()));
     }
 
     @Override
@@ -118,7 +118,8 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         if (text.read() == 0) {
             text.close();
         } else {
-            finished.keep(text, KvCache.bytes(spec(), text.cache.capacity()));
+            text.cache.truncate(text.read());
+            finished.keep(text, decoder.decoding().cacheBytes(text.cache.capacity()));
         }
     }
 

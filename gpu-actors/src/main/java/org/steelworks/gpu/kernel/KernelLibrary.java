@@ -29,6 +29,7 @@ public final class KernelLibrary implements AutoCloseable {
             "feed_forward.ts",
             "flash.ts",
             "head.ts",
+            "kv_pool.ts",
             "layer.ts",
             "layout.ts",
             "lora.ts",

@@ -60,6 +60,11 @@ final class Head {
     private final Kernel norm;
     private final int chunkRows;
 
+    private record Kept(DeviceVectors weights, RowBlocks vocabulary, TensorScope scope) {}
+
+    /** Null unless {@link #keepVocabulary} is in effect. */
+    private Kept kept;
+
     Head(
             KernelLibrary library,
             Narrowing narrowing,
@@ -77,8 +82,37 @@ final class Head {
         this.chunkRows = chunkRows(spec.vocabSize(), memory.placement());
     }
 
-    /** What the products with the vocabulary read; owned by {@code scope}. */
+    /** Converts a tied vocabulary to bf16 once, for all calls until {@link #dropVocabulary}. */
+    void keepVocabulary(DeviceVectors weights) {
+        if (keeps(weights)) {
+            return;
+        }
+        dropVocabulary();
+        TensorScope scope = new TensorScope();
+        try {
+            kept = new Kept(weights.base(), vocabulary(weights, scope), scope);
+        } catch (RuntimeException e) {
+            scope.close();
+            throw e;
+        }
+    }
+
+    void dropVocabulary() {
+        if (kept != null) {
+            kept.scope.close();
+            kept = null;
+        }
+    }
+
+    private boolean keeps(DeviceVectors weights) {
+        return kept != null && kept.weights == weights.base();
+    }
+
+    /** What the products with the vocabulary read; owned by {@code scope}, unless it is kept. */
     private RowBlocks vocabulary(DeviceVectors weights, TensorScope scope) {
+        if (keeps(weights)) {
+            return kept.vocabulary;
+        }
         Kernel read = library.kernel("head_weights");
         return new RowBlocks(weights.vocabulary().blocks().stream()
                 .map(block -> scope.own(read.call(narrowing.plain(block, scope), dims)))

@@ -26,8 +26,7 @@ interface Layer {
     /**
      * Output at the positions after those that the caches hold, which take the new keys and values.
      *
-     * @param caches the layer's keys of each sequence, then its values of each
-     * @param pasts positions that each cache holds
+     * @param caches like {@code pasts}, from {@link KvStore#arguments}
      */
     DeviceTensor extend(
             DeviceVectors weights,

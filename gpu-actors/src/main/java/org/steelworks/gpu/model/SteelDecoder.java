@@ -1,7 +1,6 @@
 package org.steelworks.gpu.model;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -11,6 +10,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -31,6 +31,8 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     private final Network network;
+    private final DecodingPlan decoding;
+    private final KvStore store;
 
     /**
      * @param precision of the matrix products; weights, gradients and the residual stream are fp32 in any case
@@ -50,6 +52,15 @@ public final class SteelDecoder implements AutoCloseable {
                     });
         }
         this.network = new Network(library, table, precision, arithmetic);
+        TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
+        this.decoding = new DecodingPlan(table.spec(), device, precision);
+        this.store = decoding.pooled()
+                ? new KvPool(library, decoding, network.head::dropVocabulary)
+                : new SeparateCaches(library, table.spec());
+    }
+
+    public DecodingPlan decoding() {
+        return decoding;
     }
 
     public ParameterTable table() {
@@ -232,7 +243,12 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** An empty cache for a sequence of at most {@code capacity} positions; the caller closes it. */
     public KvCache cache(int capacity) {
-        return new KvCache(network.memory, network.spec, capacity);
+        return store.open(capacity);
+    }
+
+    /** Call this directly before opening caches with so many positions in all. A pool then takes exactly their memory. */
+    public void reserveCaches(long positions) {
+        store.reserve(positions);
     }
 
     /** Takes over positions of another sequence that begins with the same tokens, up to {@code end}. */
@@ -242,16 +258,7 @@ public final class SteelDecoder implements AutoCloseable {
             throw new IllegalArgumentException("a KV cache of " + to.capacity() + " positions that holds " + first
                     + " cannot copy the positions before " + end + " from a cache that holds " + from.length());
         }
-        List<DeviceTensor> tensors = new ArrayList<>();
-        for (KvCache cache : List.of(from, to)) {
-            for (int layer = 0; layer < network.spec.layers(); layer++) {
-                tensors.add(cache.keys(layer));
-                tensors.add(cache.values(layer));
-            }
-        }
-        try (DeviceTensor range = network.memory.integers(first, end)) {
-            network.library.kernel("copy_positions").callWith(tensors, range).close();
-        }
+        store.copy(from, to, first, end);
         to.grow(end - first);
     }
 
@@ -315,15 +322,18 @@ public final class SteelDecoder implements AutoCloseable {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         MicroBatch batch = MicroBatch.of(longs, longs, rows);
         checkIds(batch);
-        long[] pasts = caches.stream().mapToLong(KvCache::length).toArray();
-        try (TensorScope scope = new TensorScope();
-                DeviceTensor held = network.memory.integers(pasts)) {
+        if (decoding.pooled() && network.spec.tied()) {
+            // until the last cache is closed, because the weights cannot change before that
+            network.head.keepVocabulary(weights);
+        }
+        try (TensorScope scope = new TensorScope()) {
+            KvStore.Arguments cached = store.arguments(caches, rows, batch.length(), scope);
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
-                List<DeviceTensor> ofLayer = KvCache.tensors(caches, section - 1);
+                List<DeviceTensor> ofLayer = cached.caches().apply(section - 1);
                 DeviceTensor next =
-                        scope.own(network.layer(weights).extend(weights, section, h, places, ofLayer, held));
+                        scope.own(network.layer(weights).extend(weights, section, h, places, ofLayer, cached.pasts()));
                 h.close();
                 h = next;
             }

@@ -40,7 +40,8 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         int chunk = model.feedForward().mixesPositions() ? context : Math.min(GPU_CHUNK, context);
         long pass = passBytes(Math.max(rows, chunk), Math.max(rows, Math.min(SCORED_ROWS, context)), context);
         if (!pooled()) {
-            return pass;
+            // separate caches of many sizes leave gaps in libtorch's allocator
+            return pass + caches / 4;
         }
         long spare = Math.min(caches, MAX_SPARE_BYTES);
         // a pool moves one layer at a time

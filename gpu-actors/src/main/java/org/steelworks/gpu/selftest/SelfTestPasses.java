@@ -5,6 +5,7 @@ import static org.steelworks.gpu.selftest.SelfTestCase.VOCABULARY;
 
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,7 +101,10 @@ final class SelfTestPasses {
             case EXAMPLES -> examples();
             case WEIGHTED -> weighted(packedRows());
             case GROUPS -> weighted(groups());
-            case GENERATION -> generation();
+            case GENERATION -> {
+                generation();
+                neighbours();
+            }
             case SCORING -> scoring();
         }
     }
@@ -192,6 +196,34 @@ final class SelfTestPasses {
             decoder.step(tokens(2), weights, List.of(one, other), 3, logits, () -> false);
         }
         keep("logits", logits.asFloatBuffer().limit(2 * VOCABULARY));
+    }
+
+    /** One sequence alone, and then in another row and at another place in memory, behind a longer and a shorter one. */
+    private void neighbours() {
+        // more than one block of keys
+        int[] prompt = tokens(4 * PROMPT);
+        results.put(SelfTestRule.ALONE, logitsOfLast(List.of(prompt)));
+        results.put(SelfTestRule.AMONG_OTHERS, logitsOfLast(List.of(tokens(LENGTH - 1), tokens(1), prompt)));
+    }
+
+    /** Reads the prompts, and then the first token of each again, in a step of three rows. */
+    private float[] logitsOfLast(List<int[]> prompts) {
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCABULARY);
+        List<KvCache> caches = new ArrayList<>();
+        try {
+            for (int[] prompt : prompts) {
+                KvCache cache = decoder.cache(prompt.length + 1);
+                caches.add(cache);
+                decoder.read(prompt, weights, cache, () -> false).close();
+            }
+            int[] ids = prompts.stream().mapToInt(prompt -> prompt[0]).toArray();
+            decoder.step(ids, weights, caches, 3, logits, () -> false);
+        } finally {
+            caches.forEach(KvCache::close);
+        }
+        float[] last = new float[VOCABULARY];
+        logits.asFloatBuffer().get((prompts.size() - 1) * VOCABULARY, last);
+        return last;
     }
 
     private void scoring() {

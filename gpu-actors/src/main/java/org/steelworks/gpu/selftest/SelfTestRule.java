@@ -1,6 +1,7 @@
 package org.steelworks.gpu.selftest;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +24,11 @@ public final class SelfTestRule {
      */
     static final double NORM_TOLERANCE = 0.075;
 
+    /** The name of a result that must have the bits of {@link #AMONG_OTHERS}. A case without generation has neither. */
+    static final String ALONE = "generation: logits of a sequence alone";
+
+    static final String AMONG_OTHERS = "generation: logits of a sequence among others";
+
     /** The largest relative deviation from the CPU, and the name of the result that has it. NaN counts as infinite. */
     public record Deviation(double size, String result) {}
 
@@ -31,6 +37,7 @@ public final class SelfTestRule {
      *
      * @param digest of the device's first results
      * @param repeatable whether its second results have the same digest
+     * @param independent whether a generated sequence has the same bits with and without neighbours
      * @param difference the largest distance between a result and the CPU's, relative to the length of the CPU's; NaN counts as
      *     infinite
      * @param furthest the name of that result
@@ -39,6 +46,7 @@ public final class SelfTestRule {
     public record Verdict(
             Digest128 digest,
             boolean repeatable,
+            boolean independent,
             double difference,
             String furthest,
             double tolerance,
@@ -47,6 +55,9 @@ public final class SelfTestRule {
         public Optional<String> failure() {
             if (!repeatable) {
                 return Optional.of("two computations of the same input gave different bits");
+            }
+            if (!independent) {
+                return Optional.of("the bits of a generated sequence depend on the other sequences of its batch");
             }
             return excess('"' + furthest + '"', difference, tolerance)
                     .or(() -> excess("the norm of \"" + norm.result + '"', norm.size, NORM_TOLERANCE));
@@ -76,7 +87,9 @@ public final class SelfTestRule {
         Deviation norm = largest(first, cpu, (found, expected) -> Math.abs(norm(found) - norm(expected)));
         Digest128 digest = digest(first);
         double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
-        return new Verdict(digest, digest.equals(digest(second)), distance.size, distance.result, tolerance, norm);
+        boolean independent = Arrays.equals(first.get(ALONE), first.get(AMONG_OTHERS));
+        return new Verdict(
+                digest, digest.equals(digest(second)), independent, distance.size, distance.result, tolerance, norm);
     }
 
     private static Deviation largest(

@@ -139,6 +139,11 @@ public final class DeviceMemory implements AutoCloseable {
     @Override
     public void close() {
         manager.close();
+        releaseUnused();
+    }
+
+    /** Returns the GPU memory that libtorch keeps for later tensors to the driver. */
+    public void releaseUnused() {
         if (placement == Placement.CUDA) {
             try {
                 JniUtils.emptyCudaCache();

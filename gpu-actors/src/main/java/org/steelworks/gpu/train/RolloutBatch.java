@@ -82,6 +82,10 @@ final class RolloutBatch implements AutoCloseable {
     List<List<Answer>> generate(List<Rollouts.Group> groups) {
         long rows = groups.stream().mapToLong(group -> group.draws().size()).sum();
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabulary);
+        decoder.reserveCaches(groups.stream()
+                .mapToLong(group -> (long) group.draws().size()
+                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, newTokens))
+                .sum());
         List<List<Row>> all =
                 groups.stream().map(group -> prefill(group, logits)).toList();
         dropFinished();

@@ -179,6 +179,17 @@ class MemoryPlanTest {
                 .isEqualTo(together);
     }
 
+    /** The logits of an answer take 2 KiB of the host, so 1 GiB has room for 524,288. */
+    @ParameterizedTest
+    @CsvSource({"20000, 4, 4", "200000, 4, 2"})
+    void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int together) {
+        TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
+
+        assertThat(RolloutRule.groups(
+                        table.spec(), onGpu, answers(completions, 16).grpo(), prompts))
+                .isEqualTo(together);
+    }
+
     /** Keys and values of 3 layers of 64 numbers each, and 512 logits, for each of many answers. */
     @Test
     void answersThatAreWrittenMayTakeMoreThanLearningFromThem() {

@@ -125,7 +125,7 @@ public final class GpuCheck {
             SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
             entry.put("digest", verdict.digest().hex()).put("repeatable", verdict.repeatable());
             entry.put("difference", verdict.difference()).put("tolerance", verdict.tolerance());
-            entry.put("furthest", verdict.furthest());
+            entry.put("furthest", verdict.furthest()).put("independent", verdict.independent());
             found(verdict.failure()
                     .map(failure -> Finding.missing("self-test", name + failure, SEND_REPORT))
                     .orElse(Finding.ok(

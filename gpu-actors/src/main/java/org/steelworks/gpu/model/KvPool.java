@@ -1,0 +1,216 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.stream.LongStream;
+import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.DecodingPlan;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/**
+ * Keeps the caches of all sequences in one bf16 tensor for each layer, so that one attention call reads them all. A cache is a
+ * range of adjacent positions. When no gap fits a new cache, the pool closes its gaps, and grows only if that is not enough. It
+ * frees its memory with its last cache. No bit depends on its size or on a cache's place. Device thread only.
+ */
+final class KvPool implements KvStore {
+    private final KernelLibrary library;
+    private final DecodingPlan plan;
+    private final AttentionSpec attention;
+    private final Runnable onEmpty;
+    private final Map<KvCache, Integer> starts = new HashMap<>();
+    private final List<DeviceTensor> layers = new ArrayList<>();
+    /** Positions that every layer has. */
+    private int size;
+
+    /** @param onEmpty runs when the last cache is closed */
+    KvPool(KernelLibrary library, DecodingPlan plan, Runnable onEmpty) {
+        this.library = library;
+        this.plan = plan;
+        this.attention = plan.model().attention();
+        this.onEmpty = onEmpty;
+    }
+
+    @Override
+    public KvCache open(int capacity) {
+        if (gap(capacity).isEmpty()) {
+            long needed = (long) compact() + capacity;
+            if (needed > size) {
+                grow(needed + plan.sparePositions(needed));
+            }
+        }
+        KvCache cache = new KvCache(this, capacity);
+        starts.put(cache, gap(capacity).orElseThrow());
+        return cache;
+    }
+
+    @Override
+    public void reserve(long positions) {
+        long needed = compact() + positions;
+        if (needed > size) {
+            grow(needed);
+        }
+    }
+
+    @Override
+    public boolean reclaims() {
+        return true;
+    }
+
+    private List<KvCache> inOrder() {
+        return starts.keySet().stream()
+                .sorted(Comparator.comparing(starts::get))
+                .toList();
+    }
+
+    /** The start of the first free range with so many positions. */
+    private OptionalInt gap(int positions) {
+        int free = 0;
+        for (KvCache cache : inOrder()) {
+            if (starts.get(cache) - free >= positions) {
+                break;
+            }
+            free = starts.get(cache) + cache.capacity();
+        }
+        return size - free >= positions ? OptionalInt.of(free) : OptionalInt.empty();
+    }
+
+    /** Moves all caches to the front, and returns the first free position. */
+    private int compact() {
+        Map<KvCache, Integer> moved = new HashMap<>();
+        LongStream.Builder out = LongStream.builder();
+        LongStream.Builder back = LongStream.builder();
+        int free = 0;
+        int staged = 0;
+        for (KvCache cache : inOrder()) {
+            if (starts.get(cache) != free && cache.length() > 0) {
+                out.add(staged).add(starts.get(cache)).add(cache.length());
+                back.add(free).add(staged).add(cache.length());
+                staged += cache.length();
+            }
+            moved.put(cache, free);
+            free += cache.capacity();
+        }
+        if (staged > 0) {
+            long[] toStage = out.build().toArray();
+            long[] fromStage = back.build().toArray();
+            // A cache's old and new ranges may overlap.
+            try (DeviceTensor stage = allocate(staged)) {
+                for (DeviceTensor layer : layers) {
+                    copyRanges(stage, layer, toStage);
+                    copyRanges(layer, stage, fromStage);
+                }
+            }
+        }
+        starts.putAll(moved);
+        return free;
+    }
+
+    /** If the memory does not suffice, the pool keeps its size and its caches. */
+    private void grow(long positions) {
+        int larger = Math.toIntExact(positions);
+        int grown = 0;
+        try {
+            for (; grown < plan.model().layers(); grown++) {
+                if (size == 0) {
+                    layers.add(allocate(larger));
+                } else {
+                    resize(grown, larger);
+                }
+            }
+        } catch (RuntimeException e) {
+            undoGrowth(grown, e);
+            throw e;
+        }
+        size = larger;
+    }
+
+    private void undoGrowth(int grown, RuntimeException cause) {
+        if (size == 0) {
+            release();
+            return;
+        }
+        try {
+            for (int layer = 0; layer < grown; layer++) {
+                resize(layer, size);
+            }
+        } catch (RuntimeException e) {
+            // A layer that stays too large is still valid.
+            cause.addSuppressed(e);
+        }
+    }
+
+    private void resize(int layer, int positions) {
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor resized = scope.own(allocate(positions));
+            copyRanges(resized, layers.get(layer), 0, 0, size);
+            layers.set(layer, scope.release(resized)).close();
+        }
+        // libtorch would keep the old block, which is too small for the next layer.
+        library.memory().releaseUnused();
+    }
+
+    private DeviceTensor allocate(int positions) {
+        try (DeviceTensor shape = library.memory().integers(positions, 2L * attention.kvHeads(), attention.headSize());
+                DeviceTensor like = library.memory().unset(0)) {
+            return library.kernel("pool_layer").call(shape, like);
+        }
+    }
+
+    /** @param ranges for each copy its start in the target, its start in the source, and its length */
+    private void copyRanges(DeviceTensor target, DeviceTensor source, long... ranges) {
+        try (DeviceTensor given = library.memory().integers(ranges)) {
+            library.kernel("pool_copy").run(target, source, given);
+        }
+    }
+
+    @Override
+    public void copy(KvCache from, KvCache to, int first, int end) {
+        long target = starts.get(to);
+        long source = starts.get(from);
+        layers.forEach(layer -> copyRanges(layer, layer, target + first, source + first, end - first));
+    }
+
+    /** {@code kernels/kv_pool.ts} describes the bounds. An idle row attends to the first key of the first sequence. */
+    @Override
+    public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
+        int queries = tokens == 1 ? attention.heads() / attention.kvHeads() : tokens;
+        int columns = rows + 1;
+        ByteBuffer bounds = AlignedBuffers.allocate(DType.I32, 3L * columns);
+        for (int row = 0; row < columns; row++) {
+            boolean idle = row >= caches.size();
+            KvCache cache = caches.get(idle ? 0 : row);
+            bounds.asIntBuffer()
+                    .put(row, row * queries)
+                    .put(columns + row, row == rows ? size : starts.get(cache))
+                    .put(2 * columns + row, idle ? 1 : cache.length() + tokens);
+        }
+        DeviceTensor onDevice = scope.own(library.input(bounds, DType.I32, 3, columns));
+        long[] ends = caches.stream()
+                .mapToLong(cache -> (long) starts.get(cache) + cache.length())
+                .toArray();
+        return new Arguments(scope.own(library.memory().integers(ends)), layer -> List.of(layers.get(layer), onDevice));
+    }
+
+    @Override
+    public void free(KvCache cache) {
+        if (starts.remove(cache) != null && starts.isEmpty()) {
+            release();
+            onEmpty.run();
+        }
+    }
+
+    private void release() {
+        layers.forEach(DeviceTensor::close);
+        layers.clear();
+        size = 0;
+    }
+}

@@ -1,0 +1,78 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/** Gives each sequence fp32 tensors of its own, [1, kv heads, capacity, head size] each. Device thread only. */
+final class SeparateCaches implements KvStore {
+    private final KernelLibrary library;
+    private final ModelSpec spec;
+    /** Of each cache: the keys of the first layer, its values, the keys of the second layer, and so on. */
+    private final Map<KvCache, List<DeviceTensor>> tensors = new HashMap<>();
+
+    SeparateCaches(KernelLibrary library, ModelSpec spec) {
+        this.library = library;
+        this.spec = spec;
+    }
+
+    @Override
+    public KvCache open(int capacity) {
+        long[] shape = {
+            1, spec.attention().kvHeads(), capacity, spec.attention().headSize()
+        };
+        List<DeviceTensor> own = new ArrayList<>();
+        try {
+            while (own.size() < 2 * spec.layers()) {
+                own.add(library.memory().unset(shape));
+            }
+        } catch (RuntimeException e) {
+            own.forEach(DeviceTensor::close);
+            throw e;
+        }
+        KvCache cache = new KvCache(this, capacity);
+        tensors.put(cache, own);
+        return cache;
+    }
+
+    @Override
+    public boolean reclaims() {
+        return false;
+    }
+
+    @Override
+    public void copy(KvCache from, KvCache to, int first, int end) {
+        List<DeviceTensor> both = new ArrayList<>(tensors.get(from));
+        both.addAll(tensors.get(to));
+        try (DeviceTensor range = library.memory().integers(first, end)) {
+            library.kernel("copy_positions").callWith(both, range).close();
+        }
+    }
+
+    @Override
+    public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
+        long[] pasts = caches.stream().mapToLong(KvCache::length).toArray();
+        return new Arguments(scope.own(library.memory().integers(pasts)), layer -> ofLayer(caches, layer));
+    }
+
+    private List<DeviceTensor> ofLayer(List<KvCache> caches, int layer) {
+        return Stream.of(2 * layer, 2 * layer + 1)
+                .flatMap(
+                        index -> caches.stream().map(cache -> tensors.get(cache).get(index)))
+                .toList();
+    }
+
+    @Override
+    public void free(KvCache cache) {
+        List<DeviceTensor> own = tensors.remove(cache);
+        if (own != null) {
+            own.forEach(DeviceTensor::close);
+        }
+    }
+}

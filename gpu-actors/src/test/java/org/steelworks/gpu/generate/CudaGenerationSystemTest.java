@@ -1,0 +1,334 @@
+package org.steelworks.gpu.generate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.fixture.EditedKernels;
+import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.StandIn;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.selftest.SelfTest;
+import org.steelworks.gpu.selftest.SelfTestCase;
+import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
+
+/** Generation on the stand-in for a GPU: its values, its launches and its memory. */
+@Tag("cuda")
+class CudaGenerationSystemTest {
+    private static final ModelSpec TINY = ModelSpec.builder()
+            .tied(true)
+            .vocabSize(128)
+            .hiddenSize(64)
+            .layers(2)
+            .maxPositions(2048)
+            .initializerRange(0.1)
+            .heads(6, 2)
+            .headSize(32)
+            .feedForward(FeedForwardSpec.swiGlu(64))
+            .build();
+    /** The layers of Llama 3.1 8B. A smaller vocabulary spares the host's memory, and takes as many launches. */
+    private static final ModelSpec LARGE = ModelSpec.builder()
+            .family("llama")
+            .attentionBias(AttentionSpec.Bias.NONE)
+            .vocabSize(16_384)
+            .hiddenSize(4096)
+            .layers(32)
+            .maxPositions(8192)
+            .heads(32, 8)
+            .feedForward(FeedForwardSpec.swiGlu(14_336))
+            .build();
+
+    private static final int ROWS = 4;
+
+    @AfterEach
+    void restoreTheCard() {
+        StandIn.configure(StandIn.H800, StandIn.MEMORY);
+    }
+
+    /** fp32 differs by the order of its sums. bf16 is rounded at other places, by up to 0.4 % each time. */
+    @ParameterizedTest
+    @CsvSource({"FP32, 1e-5", "BF16_MIXED, 0.03"})
+    void aPromptOfTwoChunksGivesTheCpusScoresAndLogits(TrainSpec.Precision precision, double tolerance) {
+        List<List<float[]>> results = new ArrayList<>();
+        for (Placement placement : List.of(Placement.HOST, Placement.CUDA)) {
+            with(placement, precision, tiny(1), (network, weights) -> {
+                TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+                int[] prompt = tokens(1, 1100);
+                List<TopLogProbs> scores = decoder.read(prompt, 1, () -> false).scores();
+                float[] logProbs = new float[scores.size()];
+                IntStream.range(0, logProbs.length)
+                        .forEach(i -> logProbs[i] = (float) scores.get(i).logProb());
+                results.add(List.of(logProbs, alone(decoder, prompt)));
+            });
+        }
+        for (int i = 0; i < 2; i++) {
+            assertThat(distance(results.get(1).get(i), results.get(0).get(i))).isLessThan(tolerance);
+        }
+    }
+
+    /** Sequences of many sizes come and go, so the pool grows, reuses gaps and closes them. */
+    @Test
+    void aSequenceKeepsItsBitsWhileOthersComeAndGo() {
+        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+            TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+            Random random = new Random(1);
+            List<int[]> prompts = IntStream.range(0, 30)
+                    .mapToObj(i -> tokens(i, 1 + random.nextInt(5 + 4 * i)))
+                    .toList();
+            List<float[]> expected =
+                    prompts.stream().map(prompt -> alone(decoder, prompt)).toList();
+            List<SequenceState> open = new ArrayList<>();
+            for (int[] prompt : prompts) {
+                open.add(prefilled(decoder, prompt));
+                if (open.size() == 2 * ROWS) {
+                    List<SequenceState> leaving = Stream.generate(() -> open.remove(random.nextInt(open.size())))
+                            .limit(1 + random.nextInt(ROWS))
+                            .toList();
+                    List<float[]> logits = decoder.step(leaving, new int[leaving.size()], ROWS);
+                    for (int row = 0; row < leaving.size(); row++) {
+                        assertThat(logits.get(row))
+                                .isEqualTo(expected.get(
+                                        prompts.indexOf(leaving.get(row).tokens())));
+                    }
+                    leaving.forEach(decoder::finish);
+                }
+            }
+            open.forEach(decoder::discard);
+        });
+    }
+
+    @Test
+    void thePrefixCacheKeepsOnlyWholeChunksAndChangesNoBit() {
+        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+            TorchDecoder decoder =
+                    new TorchDecoder(network, weights, network.decoding().cacheBytes(1024));
+            float[] first = decoder.read(tokens(1, 1030), -1, () -> false).logits();
+            SequenceState again = decoder.open(tokens(1, 1030), 1030, -1);
+            Decoder.Prefilled rest = decoder.prefill(again, List.of(), () -> false);
+
+            assertThat(rest.tokens()).isEqualTo(6);
+            assertThat(rest.logits()).isEqualTo(first);
+            decoder.discard(again);
+            decoder.clear();
+        });
+    }
+
+    /** The larger pool has two layers of 98 MiB, and only the first one fits. */
+    @Test
+    void aCacheThatDoesNotFitLeavesTheOthersIntact() {
+        with(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+            TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+            float[] expected = alone(decoder, tokens(1, 20));
+            SequenceState open = prefilled(decoder, tokens(1, 20));
+            double before = StandIn.figures().get("device bytes");
+            StandIn.configure(StandIn.H800, (long) before + (150 << 20));
+
+            assertThatThrownBy(() -> network.cache(200_000)).hasStackTraceContaining("out of memory");
+            assertThat(StandIn.figures().get("device bytes")).isLessThanOrEqualTo(before);
+            assertThat(decoder.step(List.of(open), new int[1], ROWS).get(0)).isEqualTo(expected);
+            decoder.discard(open);
+        });
+    }
+
+    @Test
+    void aTiedHeadFollowsNewWeights() {
+        FlatVectors host = tiny(1);
+        FlatVectors updated = tiny(2);
+        with(Placement.CUDA, BF16_MIXED, host, (network, weights) -> {
+            TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+            float[] before = alone(decoder, tokens(1, 5));
+            for (int v = 0; v < host.buffers().size(); v++) {
+                host.bytes(v).put(updated.bytes(v));
+            }
+            weights.stale();
+            weights.load();
+            try (DeviceVectors fresh = network.bind(updated)) {
+                assertThat(alone(decoder, tokens(1, 5)))
+                        .isNotEqualTo(before)
+                        .isEqualTo(alone(new TorchDecoder(network, fresh, 0), tokens(1, 5)));
+            }
+        });
+    }
+
+    /** The planted factor is below 1 %, which the comparison with the CPU allows. */
+    @Test
+    void theSelfTestRefusesBitsThatDependOnTheLongestSequence() {
+        OnDevice.run(cpu -> {
+            try (KernelLibrary gpu = new EditedKernels()
+                    .replace(
+                            "pool_flash",
+                            "return out",
+                            "return torch.mul(out, 1. + int(torch.max(torch.cpu(bounds[2]))) / 5e4)")
+                    .open(Placement.CUDA)) {
+                assertThatThrownBy(() -> SelfTest.require(
+                                cpu, gpu, SelfTestCase.all(BF16_MIXED).get(0)))
+                        .hasMessageContaining("depend on the other sequences");
+            }
+        });
+    }
+
+    /** transformers 4.51 takes 1,365 launches for this step. */
+    @Test
+    @ExtendWith(StandIn.OnlyCounting.class)
+    void aLargeModelStaysWithinItsLaunches() {
+        with(Placement.CUDA, BF16_MIXED, unset(LARGE, DType.BF16), (network, weights) -> {
+            TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+            StandIn.Figures step = step(decoder, 32);
+            assertThat(step.launches("")).isLessThanOrEqualTo(1365);
+            assertThat(step.launches("flash_fwd")).isEqualTo(LARGE.layers());
+            assertThat(step.launches("splitkv")).isZero();
+
+            StandIn.resetCounters();
+            decoder.read(new int[2048], -1, () -> false);
+            assertThat(StandIn.figures().launches("")).isLessThanOrEqualTo(2500);
+        });
+    }
+
+    @Test
+    @ExtendWith(StandIn.OnlyCounting.class)
+    void aTiedHeadAddsNoLaunchToAStep() {
+        List<Long> launches = new ArrayList<>();
+        for (boolean tied : List.of(false, true)) {
+            FlatVectors host = unset(TINY.toBuilder().tied(tied).build(), DType.BF16);
+            with(
+                    Placement.CUDA,
+                    BF16_MIXED,
+                    host,
+                    (network, weights) -> launches.add(
+                            step(new TorchDecoder(network, weights, 0), 1).launches("")));
+        }
+        assertThat(launches.get(1)).isPositive().isEqualTo(launches.get(0));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @ExtendWith(StandIn.OnlyCounting.class)
+    void thePlannedMemorySuffices(TrainSpec.Precision precision) {
+        ModelSpec model = LARGE.toBuilder()
+                .layers(8)
+                .tied(true)
+                .feedForward(FeedForwardSpec.swiGlu(4096))
+                .build();
+        with(
+                Placement.CUDA,
+                precision,
+                unset(model, precision == BF16_MIXED ? DType.BF16 : DType.F32),
+                (network, weights) -> {
+                    int positions = 40_000;
+                    long caches = network.decoding().cacheBytes(positions);
+                    long planned = caches + network.decoding().workingBytes(8, model.maxPositions(), caches);
+                    StandIn.configure(StandIn.H800, (long) StandIn.figures().get("device bytes") + planned);
+                    TorchDecoder decoder = new TorchDecoder(network, weights, 0);
+                    Random random = new Random(1);
+                    List<SequenceState> open = new ArrayList<>();
+                    for (int request = 0; request < 25; request++) {
+                        int length = 1 + random.nextInt(model.maxPositions() - 1);
+                        while (open.stream()
+                                                .map(text -> text.cache)
+                                                .mapToInt(KvCache::capacity)
+                                                .sum()
+                                        + length
+                                >= positions) {
+                            decoder.discard(open.remove(random.nextInt(open.size())));
+                        }
+                        open.add(prefilled(decoder, new int[length]));
+                    }
+                    assertThat(decoder.step(open, new int[open.size()], open.size()))
+                            .hasSameSizeAs(open);
+                    open.forEach(decoder::discard);
+                });
+    }
+
+    /** Also checks that the body leaves no tensor open. */
+    private static void with(
+            Placement placement,
+            TrainSpec.Precision precision,
+            FlatVectors host,
+            BiConsumer<SteelDecoder, DeviceVectors> body) {
+        OnDevice.run(placement, library -> {
+            try (SteelDecoder network = new SteelDecoder(library, host.table(), precision);
+                    DeviceVectors weights = network.bind(host)) {
+                long open = library.memory().openTensors();
+                body.accept(network, weights);
+                assertThat(library.memory().openTensors()).isEqualTo(open);
+            }
+        });
+    }
+
+    private static FlatVectors tiny(long seed) {
+        return FlatVectors.initial(ParameterTable.of(TINY), seed);
+    }
+
+    private static FlatVectors unset(ModelSpec model, DType matrices) {
+        ByteBuffer zeros = AlignedBuffers.allocate(1 << 16);
+        return FlatVectors.repeating(ParameterTable.of(model), matrices, zeros);
+    }
+
+    private static int[] tokens(long seed, int count) {
+        return new Random(seed).ints(count, 0, TINY.vocabSize()).toArray();
+    }
+
+    /** With room for one more token. */
+    private static SequenceState prefilled(TorchDecoder decoder, int[] prompt) {
+        SequenceState text = decoder.open(prompt, prompt.length + 1, -1);
+        while (text.cache.length() < prompt.length) {
+            decoder.prefill(text, List.of(), () -> false);
+        }
+        return text;
+    }
+
+    /** The logits of a step after the prompt. */
+    private static float[] alone(TorchDecoder decoder, int[] prompt) {
+        try (SequenceState text = prefilled(decoder, prompt)) {
+            float[] logits = decoder.step(List.of(text), new int[1], ROWS).get(0);
+            assertThat(logits).doesNotContain(Float.NaN);
+            return logits;
+        }
+    }
+
+    private static StandIn.Figures step(TorchDecoder decoder, int rows) {
+        SequenceState[] open = new SequenceState[rows];
+        Arrays.setAll(open, row -> prefilled(decoder, new int[500 + row]));
+        StandIn.resetCounters();
+        decoder.step(List.of(open), new int[rows], rows);
+        List.of(open).forEach(decoder::discard);
+        return StandIn.figures();
+    }
+
+    /** Relative to the norm of the expected values. */
+    private static double distance(float[] found, float[] expected) {
+        double difference = 0;
+        double norm = 0;
+        for (int i = 0; i < expected.length; i++) {
+            difference += Math.pow(found[i] - expected[i], 2);
+            norm += Math.pow(expected[i], 2);
+        }
+        return Math.sqrt(difference / norm);
+    }
+}
