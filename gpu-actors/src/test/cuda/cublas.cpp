@@ -20,11 +20,11 @@ namespace {
 constexpr cublasStatus_t OK = CUBLAS_STATUS_SUCCESS;
 
 struct Matrix {
-    const void* start;
-    cudaDataType type;
-    long rows;
-    long columns;
-    long leading;
+    const void* start = nullptr;
+    cudaDataType type = CUDA_R_32F;
+    long rows = 0;
+    long columns = 0;
+    long leading = 0;
     long batch_stride = 0;
 };
 

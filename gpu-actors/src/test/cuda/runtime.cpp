@@ -13,8 +13,8 @@ namespace {
 struct LaunchShape {
     dim3 grid;
     dim3 block;
-    size_t shared_bytes;
-    void* stream;
+    size_t shared_bytes = 0;
+    void* stream = nullptr;
 };
 
 thread_local cudaError_t last_error = cudaSuccess;
