@@ -1,0 +1,80 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
+
+/** Runs that commit c1eb0f9b left unfinished on the stand-in for a GPU. */
+@Tag("cuda")
+@Timeout(400)
+class CudaReleasedRunsSystemTest {
+    private static final Path ROOT = Path.of("/tmp/steelworks-released-gpu");
+    /**
+     * LoRA's fp32 sums have another order than the CPU's, which moves its loss by about 1e-6. GRPO samples other tokens in
+     * bf16, but its loss is a thousandth of their entropy.
+     */
+    private static final double TOLERANCE = 1e-4;
+
+    private ReleasedFolders folders;
+
+    @BeforeEach
+    void lay() throws IOException {
+        folders = ReleasedFolders.lay("gpu.zip", ROOT);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        folders.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lora, 40", "grpo, 20"})
+    void aRunOpensWholeAndResumesInANewChapter(String name, int steps) throws IOException {
+        Path run = ROOT.resolve(name);
+        String ledger = Files.readString(run.resolve("ledger.jsonl"));
+        List<String> before = Files.readAllLines(run.resolve("metrics.jsonl"));
+        succeed("checkpoint", "verify", run);
+        assertThat(succeed("checkpoint", "hash", run)).contains(ReleasedFolders.columns("gpu-states.txt", name)[1]);
+        succeed("export", run, "--out", ROOT.resolve("exported"));
+
+        // The release had one thread, so the fingerprint differs even for a run whose kernels have not changed.
+        succeed("train", recipe(name), "--dir", run, "--workers=1", "--threads=2", "--resume", "--new-chapter");
+
+        Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(run), "");
+        assertThat(chapter.number()).isEqualTo(2);
+        assertThat(chapter.step()).isEqualTo(before.size());
+        assertThat(Files.readString(run.resolve("ledger.jsonl"))).startsWith(ledger);
+        List<String> after = Files.readAllLines(run.resolve("metrics.jsonl"));
+        assertThat(after).hasSize(steps).containsSequence(before);
+        assertThat(new ObjectMapper()
+                        .readTree(after.get(steps - 1))
+                        .required("loss")
+                        .asDouble())
+                .as("the last loss, which the release computed on a CPU")
+                .isCloseTo(Double.parseDouble(ReleasedFolders.columns("lora-ends.txt", name)[3]), within(TOLERANCE));
+    }
+
+    private static Path recipe(String name) {
+        return ROOT.resolve("work/" + name + ".yaml");
+    }
+
+    private static String succeed(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+}

@@ -1,0 +1,223 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.node.wiring.LocalNode;
+
+/** Whole runs on the stand-in for two GPUs, compared with the same runs on the CPU. All runs share one node. */
+@Tag("cuda")
+class CudaRunsSystemTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** Only ends a test whose run hangs. */
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
+
+    private static final int STEPS = 12;
+    /** Another order of sums changes a value by about 1e-7, and each update passes that on. */
+    private static final double FP32_TOLERANCE = 1e-5;
+    /** The two devices round to bf16 at different places, by up to 0.4 % each time. */
+    private static final double BF16_TOLERANCE = 0.015;
+    /** A step's entropy is a mean over 24 sampled tokens, and differs by about 1 % between samples. */
+    private static final double SAMPLING_TOLERANCE = 0.05;
+
+    private static final AtomicInteger KILLS = new AtomicInteger();
+
+    private static Path folder;
+    private static LocalNode node;
+
+    private record Job(String id, TrainedRun run) {}
+
+    @BeforeAll
+    static void start(@TempDir Path temporary) throws Exception {
+        folder = temporary;
+        TinyModel.write(folder.resolve("model"));
+        TinyRun.write(folder, STEPS);
+        writeRows("sft", "{\"instruction\": \"%d squared\", \"output\": \"%d\"}");
+        writeRows("dpo", "{\"prompt\": \"%d squared\", \"chosen\": \"%d\", \"rejected\": \"many\"}");
+        writeRows("grpo", "{\"prompt\": \"%d squared\", \"answer\": \"%d\"}");
+        // A random model never answers correctly, so the reward is a checksum.
+        Files.writeString(
+                folder.resolve("reward.sh"), "while read -r line; do printf %s \"$line\" | cksum | cut -c 3; done\n");
+        node = LocalNode.start(new LocalNode.Options(folder.resolve("node"), 2, 1, 0, Map.of()));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        node.close();
+    }
+
+    @ParameterizedTest(name = "LoRA rank {0}, {1}, sums in {2}, kill: {3}")
+    @CsvSource({"0, bf16-mixed, bf16, true", "4, fp32, fp32, false"})
+    void pretrainingFollowsTheCpu(int rank, String precision, String sums, boolean kill) throws IOException {
+        compare("pretrain", rank, precision, sums, kill);
+    }
+
+    @ParameterizedTest(name = "{0}, LoRA rank {1}, {2}, kill: {3}")
+    @CsvSource({
+        "sft,  0, fp32,       false",
+        "sft,  4, bf16-mixed, true",
+        "dpo,  0, fp32,       true",
+        "dpo,  4, bf16-mixed, false",
+        "grpo, 0, fp32,       false",
+        "grpo, 4, fp32,       false",
+        "grpo, 4, bf16-mixed, true"
+    })
+    void fineTuningFollowsTheCpu(String kind, int rank, String precision, boolean kill) throws IOException {
+        compare(kind, rank, precision, "fp32", kill);
+    }
+
+    /** With {@code kill}, a third run loses one of its two workers, and must end with the bits of the undisturbed one. */
+    private static void compare(String kind, int rank, String precision, String sums, boolean kill) throws IOException {
+        Path recipe = recipe(kind, rank, precision, sums);
+        Job cpu = submit(recipe, "cpu", 1);
+        Job gpu = submit(recipe, "cuda", 1);
+        List<JsonNode> expected = finish(cpu);
+        List<JsonNode> found = finish(gpu);
+
+        if (kill) {
+            Job disturbed = submit(recipe, "cuda", 2);
+            killAWorker(disturbed);
+            List<JsonNode> steps = finish(disturbed);
+            assertThat(steps.get(STEPS - 1).required("generation").asInt())
+                    .as("the kill came before the last step")
+                    .isGreaterThan(steps.get(0).required("generation").asInt());
+            disturbed.run.assertSameAs(gpu.run, STEPS);
+        }
+
+        assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test");
+        if (kind.equals("grpo") && !precision.equals("fp32")) {
+            // The two devices soon sample different tokens, which get other rewards.
+            assertClose("entropy", found, expected, SAMPLING_TOLERANCE);
+        } else {
+            double tolerance = precision.equals("fp32") ? FP32_TOLERANCE : BF16_TOLERANCE;
+            assertClose("loss", found, expected, tolerance);
+            assertClose("grad_norm", found, expected, tolerance);
+        }
+    }
+
+    /** The tolerance is relative to the metric's largest value, because a loss can pass through zero. */
+    private static void assertClose(String metric, List<JsonNode> found, List<JsonNode> expected, double tolerance) {
+        double scale = expected.stream()
+                .mapToDouble(step -> Math.abs(step.required(metric).asDouble()))
+                .max()
+                .orElseThrow();
+        assertThat(scale).as(metric).isPositive();
+        assertThat(column(found, metric))
+                .as(metric)
+                .containsExactly(column(expected, metric), within(tolerance * scale));
+    }
+
+    private static double[] column(List<JsonNode> steps, String metric) {
+        return steps.stream()
+                .mapToDouble(step -> step.required(metric).asDouble())
+                .toArray();
+    }
+
+    private static void writeRows(String kind, String format) throws IOException {
+        List<String> rows = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            rows.add(format.formatted(i, i * i));
+        }
+        Files.write(folder.resolve(kind + ".jsonl"), rows);
+    }
+
+    private static Path recipe(String kind, int rank, String precision, String sums) throws IOException {
+        String config = kind.equals("pretrain") ? ", config: model/config.json" : "";
+        String data =
+                switch (kind) {
+                    case "pretrain" -> "data: {train: [{path: shards}], sequence_length: 16}";
+                    case "sft" -> "data: {train: [{path: sft.jsonl}], sequence_length: 200, packing: apart}";
+                    case "dpo" -> "data: {train: [{path: dpo.jsonl}]}";
+                    default ->
+                        """
+                            data: {train: [{path: grpo.jsonl}]}
+                            grpo: {completions: 3, prompt_tokens: 120, new_tokens: 4, reward: {command: [sh, "%s"]}}
+                            """
+                                .formatted(folder.resolve("reward.sh"));
+                };
+        return Files.writeString(
+                folder.resolve(kind + "-" + rank + "-" + precision + ".yaml"),
+                """
+                kind: %s
+                model: {init: model%s}
+                lora: {rank: %d}
+                %s
+                train:
+                  steps: %d
+                  global_batch: 2
+                  micro_batch: 1
+                  precision: %s
+                  reduce_dtype: %s
+                  optimizer: {lr: 1.0e-3}
+                  schedule: {name: constant, warmup_steps: 1}
+                cluster: {threads_per_worker: 1}
+                """
+                        .formatted(kind, config, rank, data, STEPS, precision, sums));
+    }
+
+    private static Job submit(Path recipe, String device, int workers) {
+        Path dir = Path.of(recipe + "-" + device + "-" + workers);
+        String id = atNode(
+                "submit",
+                recipe,
+                "--dir=" + dir,
+                "--set=train.device=" + device,
+                "--set=cluster.workers.min=" + workers,
+                "--set=cluster.workers.max=" + workers);
+        return new Job(id.strip(), new TrainedRun(dir));
+    }
+
+    /** The workers take turns. The run needs both, so it waits until the node has restarted the killed one. */
+    private static void killAWorker(Job job) throws IOException {
+        JsonNode workers = JSON.readTree(atNode("status", "--json")).required("workers");
+        ProcessHandle worker = ProcessHandle.of(
+                        workers.get(KILLS.getAndIncrement() % 2).required("pid").asLong())
+                .orElseThrow();
+        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(5)).until(() -> job.run.steps() > 0);
+        assertThat(worker.destroyForcibly()).isTrue();
+    }
+
+    /** Waits for the job's success, and returns the metrics of its steps. */
+    private static List<JsonNode> finish(Job job) throws IOException {
+        JsonNode end = await().atMost(DEADLINE)
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> JSON.readTree(atNode("job", job.id, "--json")), view -> List.of("succeeded", "failed")
+                        .contains(view.path("state").asText()));
+        assertThat(end.path("state").asText()).as("%s", end.path("reason")).isEqualTo("succeeded");
+        List<JsonNode> steps = new ArrayList<>();
+        for (String line : Files.readAllLines(job.run.dir().resolve("metrics.jsonl"))) {
+            steps.add(JSON.readTree(line));
+        }
+        assertThat(steps).hasSize(STEPS);
+        return steps;
+    }
+
+    private static String atNode(Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster", node.url(), "--token-file", folder.resolve("node/token")));
+        return steel(all.toArray());
+    }
+
+    private static String steel(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+}
