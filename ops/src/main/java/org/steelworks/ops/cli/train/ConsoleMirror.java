@@ -5,6 +5,9 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,15 +45,26 @@ record ConsoleMirror(CommandSpec command) {
      */
     void beforeTraining(Path recipe, List<String> sets, Path folder, boolean resume) throws IOException {
         Map<Path, CheckpointSpec> runs = RecipeReader.checkpoints(recipe, new Overrides(sets, System.getenv()), folder);
-        if (runs.keySet().stream().anyMatch(KeptInputs::hasBegun)) {
+        if (!resume && runs.keySet().stream().anyMatch(KeptInputs::hasBegun)) {
             return;
         }
-        for (Map.Entry<Path, CheckpointSpec> run : runs.entrySet()) {
-            Optional<Mirror> mirror = Mirror.of(run.getKey(), run.getValue());
+        for (Path run : restoreOrder(runs.keySet())) {
+            Optional<Mirror> mirror = Mirror.of(run, runs.get(run));
             if (mirror.isPresent()) {
                 prepare(mirror.get(), resume);
             }
         }
+    }
+
+    /**
+     * The stages before the first one that has begun, in reverse. A repeated command therefore finishes an interrupted restore, and an
+     * ordinary resume does not need the storage.
+     */
+    static List<Path> restoreOrder(Collection<Path> stages) {
+        List<Path> order = new ArrayList<>(
+                stages.stream().takeWhile(stage -> !KeptInputs.hasBegun(stage)).toList());
+        Collections.reverse(order);
+        return order;
     }
 
     private void prepare(Mirror mirror, boolean resume) throws IOException {
