@@ -2,11 +2,18 @@ package org.steelworks.ops.jobs.mirror;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.policy.RetentionRule;
 import org.steelworks.ops.jobs.mirror.MirrorIndex.StoredCheckpoint;
+import org.steelworks.ops.jobs.mirror.MirrorIndex.StoredFile;
 
-/** Decides which checkpoints stay in a mirror. The folder alone cannot tell, because a restored one lacks the older checkpoints. */
+/**
+ * Decides what stays in a mirror. The folder alone cannot tell: a restored one lacks the older checkpoints, and a standby may take over
+ * before it has copied everything.
+ */
 final class MirrorRetentionRule {
     private MirrorRetentionRule() {}
 
@@ -15,9 +22,15 @@ final class MirrorRetentionRule {
      *
      * @param local the manifest digests of the folder's checkpoints, by step
      * @param withdrawn the steps that the run has set aside, or that a new chapter supersedes
+     * @param chapters the steps that chapters began after
      */
     static List<StoredCheckpoint> kept(
-            List<StoredCheckpoint> stored, Map<Long, String> local, LongPredicate withdrawn, int keep, long keepEvery) {
+            List<StoredCheckpoint> stored,
+            Map<Long, String> local,
+            LongPredicate withdrawn,
+            List<Long> chapters,
+            int keep,
+            long keepEvery) {
         List<StoredCheckpoint> valid = stored.stream()
                 .filter(one -> one.manifest().equals(local.get(one.step())) || !withdrawn.test(one.step()))
                 .toList();
@@ -26,8 +39,23 @@ final class MirrorRetentionRule {
                                 .map(one -> new RetentionRule.Published(one.step(), true, one.timed()))
                                 .toList(),
                         keep,
-                        step -> local.containsKey(step) || (keepEvery > 0 && step % keepEvery == 0))
+                        step -> local.containsKey(step)
+                                || chapters.contains(step)
+                                || (keepEvery > 0 && step % keepEvery == 0))
                 .delete();
         return valid.stream().filter(one -> !old.contains(one.step())).toList();
+    }
+
+    /**
+     * The folder's files, and the stored files of {@link MirrorNames#FOLDERS} that it lacks.
+     *
+     * @param lost the names of stored files whose objects are missing
+     */
+    static List<StoredFile> keptFiles(List<StoredFile> stored, List<StoredFile> local, Set<String> lost) {
+        Set<String> present = local.stream().map(StoredFile::name).collect(Collectors.toSet());
+        Stream<StoredFile> onlyStored = stored.stream()
+                .filter(file -> MirrorNames.isInFolder(file.name()))
+                .filter(file -> !present.contains(file.name()) && !lost.contains(file.name()));
+        return Stream.concat(local.stream(), onlyStored).toList();
     }
 }

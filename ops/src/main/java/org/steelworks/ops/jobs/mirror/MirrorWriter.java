@@ -143,7 +143,7 @@ public final class MirrorWriter implements AutoCloseable {
         List<Long> begun = newChapters(index, ledgerBytes);
 
         FileUploads uploads = new FileUploads(store, mirror.dir(), index, lost);
-        List<StoredFile> files = uploads.files(logs);
+        List<StoredFile> files = MirrorRetentionRule.keptFiles(index.files(), uploads.files(logs), lost);
         if (!LogFiles.chapters(
                         mirror.dir(),
                         ledgerBytes,
@@ -164,11 +164,13 @@ public final class MirrorWriter implements AutoCloseable {
         }
         LongPredicate withdrawn =
                 step -> checkpoints.isSetAside(step) || begun.stream().anyMatch(start -> step > start);
+        List<Long> chapters =
+                Stream.concat(index.chapters().stream(), begun.stream()).toList();
         MirrorIndex next = index.next(
                 self,
                 files,
-                Stream.concat(index.chapters().stream(), begun.stream()).toList(),
-                MirrorRetentionRule.kept(stored, local, withdrawn, retention.keep(), retention.keepEvery()));
+                chapters,
+                MirrorRetentionRule.kept(stored, local, withdrawn, chapters, retention.keep(), retention.keepEvery()));
         if (!store.commit(version, next)) {
             return OptionalLong.empty();
         }

@@ -9,6 +9,7 @@ import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -70,15 +71,42 @@ class MirrorRulesTest {
     @Test
     void retentionKeepsPermanentCheckpointsThatTheFolderLacks() {
         assertThat(MirrorRetentionRule.kept(
-                        checkpoints(10, 20, 30, 40, 45, 50, 51, 52), Map.of(10L, "m", 52L, "m"), step -> false, 2, 30))
+                        checkpoints(10, 20, 30, 40, 45, 50, 51, 52),
+                        Map.of(10L, "m", 52L, "m"),
+                        step -> false,
+                        List.of(),
+                        2,
+                        30))
                 .extracting(StoredCheckpoint::step)
                 .containsExactly(10L, 30L, 40L, 50L, 51L, 52L);
     }
 
     @Test
+    void aStandbyWithAnIncompleteCopyDeletesNeitherAChaptersStartNorTheStartingWeights() {
+        assertThat(MirrorRetentionRule.kept(
+                        checkpoints(10, 20, 30), Map.of(30L, "m"), step -> false, List.of(10L), 1, 0))
+                .extracting(StoredCheckpoint::step)
+                .containsExactly(10L, 30L);
+
+        List<StoredFile> stored =
+                List.of(file("start/a", 1), file("start/b", 1), file("start/lost", 1), file("shard-checks.json", 1));
+        assertThat(MirrorRetentionRule.keptFiles(stored, List.of(file("start/a", 2)), Set.of("start/lost")))
+                .containsExactly(file("start/a", 2), file("start/b", 1));
+    }
+
+    private static StoredFile file(String name, long revision) {
+        return new StoredFile(name, 0, List.of(new Block(revision, 1, "a")));
+    }
+
+    @Test
     void aChapterWithdrawsLaterCheckpointsExceptItsOwn() {
         assertThat(MirrorRetentionRule.kept(
-                        checkpoints(10, 20, 30, 40), Map.of(20L, "other", 30L, "m"), step -> step > 10, 5, 10))
+                        checkpoints(10, 20, 30, 40),
+                        Map.of(20L, "other", 30L, "m"),
+                        step -> step > 10,
+                        List.of(10L, 40L),
+                        5,
+                        10))
                 .extracting(StoredCheckpoint::step)
                 .containsExactly(10L, 30L);
     }
