@@ -51,6 +51,7 @@ final class DrawnHistory {
     private final Path inputs;
     private final String kind;
     private final boolean lora;
+    private final boolean bf16Sums;
     private final List<String> log = new ArrayList<>();
     private final List<Path> ancestors = new ArrayList<>();
     private Path run;
@@ -73,6 +74,8 @@ final class DrawnHistory {
         this.inputs = folder.resolve("inputs");
         this.kind = KINDS.get(Math.floorMod(seed, KINDS.size()));
         this.lora = random.nextBoolean();
+        // alternates for each kind, and takes no random number, so that a seed keeps its events
+        this.bf16Sums = (seed + seed / KINDS.size()) % 2 != 0;
         this.run = nextFolder();
     }
 
@@ -122,6 +125,7 @@ final class DrawnHistory {
                   global_batch: 2
                   micro_batch: 1
                   precision: fp32
+                  %s
                   optimizer: {lr: 1.0e-3}
                   schedule: {name: cosine, warmup_steps: 1, min_lr: 1.0e-4}
                 checkpoint: {every_steps: %d, keep: %d, keep_every: %d}
@@ -137,6 +141,7 @@ final class DrawnHistory {
                                 pretrains ? ", sequence_length: 16" : "",
                                 lora ? 2 : 0,
                                 steps,
+                                bf16Sums ? "reduce_dtype: bf16" : "",
                                 pick(1, 2),
                                 pick(1, 1, 2),
                                 pick(0, 0, 4),
