@@ -357,14 +357,32 @@ public final class LanguageModel implements AutoCloseable {
      * @return to be closed before the model
      */
     public SharedGenerator share(SharedGenerator.Limits limits) {
-        BatchGenerator<?> generator = new BatchGenerator<>(backend.decoder(limits.remembered()), limits.rows());
-        return new SharedGenerator(
-                size,
-                limits,
-                (what, body) -> onDevice(what, () -> {
-                    body.accept(generator);
-                    return null;
-                }));
+        return new SharedGenerator(size, limits, driver(backend.decoder(limits.remembered()), limits.rows()));
+    }
+
+    /**
+     * Lets one caller generate many completions in batches.
+     *
+     * @param torchCpuRows the batch size if libtorch computes on a CPU, where the last bits depend on it
+     * @return to be closed before the model
+     */
+    public GenerationQueue queue(int torchCpuRows, BooleanSupplier cancelled) {
+        BatchLimits limits = gpu == null
+                ? BatchLimits.onCpu(size, torchCpuRows, Runtime.getRuntime().maxMemory())
+                : new BatchLimits(size, BatchLimits.GPU_ROWS, gpu.openBytes(BatchLimits.GPU_ROWS));
+        return queue(limits, cancelled);
+    }
+
+    GenerationQueue queue(BatchLimits limits, BooleanSupplier cancelled) {
+        return new GenerationQueue(limits, driver(decoder, limits.rows()), this::makeRoom, cancelled);
+    }
+
+    private SharedGenerator.OnDevice driver(Decoder<?> with, int rows) {
+        BatchGenerator<?> generator = new BatchGenerator<>(with, rows);
+        return (what, body) -> onDevice(what, () -> {
+            body.accept(generator);
+            return null;
+        });
     }
 
     /** Refuses a sequence that cannot fit the GPU, and empties the prefix cache for one that needs its memory. Device thread only. */

@@ -24,7 +24,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * Bits per UTF-8 byte of documents, in the rolling windows of lm-eval. Each window is a sample, so a long document can be
  * resumed and shared among processes.
  */
-final class BitsPerByteRun implements TaskRun {
+final class BitsPerByteRun implements LikelihoodRun {
     private static final String LOG_LIKELIHOOD = "loglikelihood";
     private static final String BYTES = "bytes";
 

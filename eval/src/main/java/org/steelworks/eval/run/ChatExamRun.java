@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.ExamFolder;
@@ -78,13 +79,15 @@ final class ChatExamRun implements TaskRun {
     }
 
     @Override
-    public ObjectNode compute(long number, BooleanSupplier cancelled) throws IOException {
+    public void start(long number, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+            throws IOException {
         Sample sample = samples.get((int) number);
         ChoiceItem item = sample.item();
         ObjectNode line = SampleLine.of(number, SampleLine.doc(item), item.letter(), promptHash(number));
-        answers.write(sample.question(), line, cancelled);
-        judge(line, item, part.exam(), reasoned);
-        return line;
+        answers.write(sample.question(), line, queue, answered -> {
+            judge(answered, item, part.exam(), reasoned);
+            done.accept(answered);
+        });
     }
 
     /** @param line with an answer to the item; it is given the verdict */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.score.TaskScore;
 
 /**
@@ -34,12 +35,14 @@ record ChatProblemRun(
     }
 
     @Override
-    public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
+    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+            throws IOException {
         Problem problem = problems.get((int) sample);
         ObjectNode line = SampleLine.of(sample, problem.doc().deepCopy(), problem.target(), promptHash(sample));
-        answers.write(problem.question(), line, cancelled);
-        grader.grade(line);
-        return line;
+        answers.write(problem.question(), line, queue, answered -> {
+            grader.grade(answered);
+            done.accept(answered);
+        });
     }
 
     @Override

@@ -27,7 +27,7 @@ import org.steelworks.eval.task.ClozeQuestion;
 import org.steelworks.eval.task.Style;
 
 /** A benchmark whose answer is the option with the highest log-likelihood, computed as lm-eval does. */
-final class ClozeRun implements TaskRun {
+final class ClozeRun implements LikelihoodRun {
     private static final String TOKENS_CUT = "tokens_cut";
 
     private final ClozeBenchmark benchmark;

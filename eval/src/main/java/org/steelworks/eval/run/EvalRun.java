@@ -22,6 +22,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.read.input.PassedOver;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
@@ -48,6 +49,9 @@ import org.steelworks.eval.task.reward.ExampleReward;
  * was stopped at any moment goes on where it was, to the same scores. One evaluation at a time per folder of results.
  */
 public final class EvalRun {
+    /** With libtorch on a CPU, more rows would change the bits, and so the answers of stored evaluations. */
+    private static final int TORCH_CPU_ROWS = 1;
+
     private final EvalSpec spec;
     private final EvalListener listener;
     private final BooleanSupplier cancelled;
@@ -70,7 +74,7 @@ public final class EvalRun {
     /**
      * Evaluates on the caller's thread.
      *
-     * @param cancelled asked between samples; true stops
+     * @param cancelled asked between samples and tokens; true stops
      * @throws EvalStopped where it was stopped
      * @throws IOException where model or data cannot be used; the message says which and why
      */
@@ -85,7 +89,9 @@ public final class EvalRun {
     public static void open(EvalSpec spec, OpenEvaluation.Work work) throws IOException {
         EvalRun run = of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()));
         run.opened(spec.device(), (model, tasks) -> {
-            work.with(new OpenEvaluation(run.identity(model), model, tasks));
+            try (GenerationQueue queue = model.queue(TORCH_CPU_ROWS, () -> false)) {
+                work.with(new OpenEvaluation(run.identity(model), model, tasks, queue));
+            }
             return null;
         });
     }
@@ -124,8 +130,10 @@ public final class EvalRun {
 
     private ScoreReport evaluate(ModelDevice device, long began) throws IOException {
         return opened(device, (model, runs) -> {
-            try (SampleJournal journal = SampleJournal.open(spec.out(), identity(model))) {
-                Map<TaskRun, List<ObjectNode>> samples = compute(runs, journal);
+            try (SampleJournal journal = SampleJournal.open(spec.out(), identity(model));
+                    GenerationQueue queue = model.queue(TORCH_CPU_ROWS, cancelled)) {
+                Map<TaskRun, List<ObjectNode>> samples =
+                        new SampleCollector(runs, journal, listener, cancelled).collect(queue);
                 ScoreReport report = publish(model, samples, journal.found(), began);
                 journal.remove();
                 return report;
@@ -235,34 +243,6 @@ public final class EvalRun {
             all += "\nthinking " + spec.asking().thinking().key();
         }
         return Sha256.of(all).substring(0, 16);
-    }
-
-    private Map<TaskRun, List<ObjectNode>> compute(List<TaskRun> runs, SampleJournal journal) throws IOException {
-        long total = runs.stream().mapToLong(TaskRun::samples).sum();
-        long done = 0;
-        Map<TaskRun, List<ObjectNode>> samples = new LinkedHashMap<>();
-        for (TaskRun run : runs) {
-            List<ObjectNode> lines = new ArrayList<>();
-            for (long sample = 0; sample < run.samples(); sample++) {
-                if (cancelled.getAsBoolean()) {
-                    throw new EvalStopped(done, total);
-                }
-                lines.add(sample(run, sample, journal));
-                listener.progress(run.name(), ++done, total);
-            }
-            samples.put(run, lines);
-        }
-        return samples;
-    }
-
-    private ObjectNode sample(TaskRun run, long sample, SampleJournal journal) throws IOException {
-        Optional<ObjectNode> recorded = journal.find(run.name(), sample, run.promptHash(sample));
-        if (recorded.isPresent()) {
-            return recorded.get();
-        }
-        ObjectNode line = run.compute(sample, cancelled);
-        journal.add(run.name(), line);
-        return line;
     }
 
     private ScoreReport publish(LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumed, long began)

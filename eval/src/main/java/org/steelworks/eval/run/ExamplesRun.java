@@ -13,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.eval.inference.ChatPrompt;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
@@ -86,7 +87,8 @@ final class ExamplesRun implements TaskRun {
     }
 
     @Override
-    public ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException {
+    public void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+            throws IOException {
         OwnExamples.Question question = data.questions().get((int) sample);
         JsonNode key = question.row().path("answer");
         String target = key.isContainerNode() ? key.toString() : key.asText("");
@@ -95,7 +97,11 @@ final class ExamplesRun implements TaskRun {
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
         String expected = key.isContainerNode() ? target : FinalAnswer.of(target);
         int tokens = isExact() ? 2 * model.tokenizer().encodeLiterally(expected).length + SPARE_TOKENS : TOKENS;
-        new WrittenAnswer(model, tokens).write(prompts.get((int) sample), line, cancelled);
+        new WrittenAnswer(model, tokens)
+                .write(prompts.get((int) sample), line, queue, answered -> done.accept(judge(question, answered)));
+    }
+
+    private ObjectNode judge(OwnExamples.Question question, ObjectNode line) throws IOException {
         String answer = WrittenAnswer.answer(line);
         double value = reward.of(question.row(), isExact() ? answer : WrittenAnswer.response(line));
         WrittenAnswer.verdict(line, answer.strip(), "", !answer.isBlank(), value > 0);

@@ -21,7 +21,7 @@ import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.answer.ChoiceItem;
 
 /** One subject of an exam that is asked by letters: the one that is most likely behind the question is the answer. */
-final class LetterExamRun implements TaskRun {
+final class LetterExamRun implements LikelihoodRun {
     private final LetterTask task;
     private final ExamPart part;
     private final ExamFolder.Subject subject;

@@ -2,9 +2,13 @@ package org.steelworks.eval.run;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 
 /**
@@ -13,6 +17,7 @@ import org.steelworks.eval.inference.LanguageModel;
  */
 public final class OpenEvaluation {
     private final String identity;
+    private final GenerationQueue queue;
     private final Map<String, String> facts;
     private final Map<String, TaskRun> runs = new LinkedHashMap<>();
 
@@ -22,7 +27,8 @@ public final class OpenEvaluation {
         void with(OpenEvaluation evaluation) throws IOException;
     }
 
-    OpenEvaluation(String identity, LanguageModel model, List<TaskRun> tasks) {
+    OpenEvaluation(String identity, LanguageModel model, List<TaskRun> tasks, GenerationQueue queue) {
+        this.queue = queue;
         this.identity = identity;
         this.facts = model.deviceFacts();
         tasks.forEach(task -> runs.put(task.name(), task));
@@ -45,8 +51,32 @@ public final class OpenEvaluation {
         return samples;
     }
 
-    /** Computes a sample: the line of the samples file. */
-    public ObjectNode compute(String task, long sample) throws IOException {
-        return runs.get(task).compute(sample, () -> false);
+    /** The batch size of each task that generates several answers at once. */
+    public Map<String, Integer> batches() {
+        Map<String, Integer> batches = new LinkedHashMap<>();
+        runs.forEach((name, run) -> {
+            if (queue.rows() > 1 && !(run instanceof LikelihoodRun)) {
+                batches.put(name, queue.rows());
+            }
+        });
+        return batches;
+    }
+
+    /** Computes the samples from {@code from} to before {@code to}. {@code each} gets their lines and numbers in order. */
+    public void compute(String task, long from, long to, ObjLongConsumer<ObjectNode> each) throws IOException {
+        Map<Long, ObjectNode> early = new HashMap<>();
+        AtomicLong next = new AtomicLong(from);
+        for (long sample = from; sample < to; sample++) {
+            long number = sample;
+            runs.get(task).start(number, queue, () -> false, line -> {
+                early.put(number, line);
+                while (early.containsKey(next.get())) {
+                    long due = next.getAndIncrement();
+                    each.accept(early.remove(due), due);
+                }
+            });
+            queue.awaitRoom();
+        }
+        queue.finish();
     }
 }

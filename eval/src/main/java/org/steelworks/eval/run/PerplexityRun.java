@@ -24,7 +24,7 @@ import org.steelworks.gpu.model.MicroBatchLoss;
  * Mean cross-entropy over the blocks of a folder of shards, block by block in the order of the index, so that the result
  * does not depend on any batch size. Targets that pad are not counted.
  */
-final class PerplexityRun implements TaskRun {
+final class PerplexityRun implements LikelihoodRun {
     private static final String LOSS = "loss";
     private static final String TARGETS = "targets";
 

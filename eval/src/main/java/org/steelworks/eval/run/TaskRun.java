@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.score.TaskScore;
 
 /** One task of an evaluation, or one subject of it, ready to be computed sample by sample. Its data were checked. */
@@ -23,8 +24,8 @@ interface TaskRun extends AutoCloseable {
     /** Identifies what the model reads for a sample. */
     String promptHash(long sample) throws IOException;
 
-    /** Computes a sample: the line of the samples file, with its metrics. */
-    ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException;
+    /** Starts a sample. {@code done} gets its line with the metrics, at the latest when the queue has finished. */
+    void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done) throws IOException;
 
     /** The score, given the lines of all samples in order. */
     TaskScore score(List<ObjectNode> samples);

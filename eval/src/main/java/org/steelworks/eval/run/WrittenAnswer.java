@@ -7,21 +7,21 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.steelworks.eval.inference.AnswerBudget;
 import org.steelworks.eval.inference.ChatPrompt;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.task.LeastCut;
 import org.steelworks.eval.task.answer.FinalAnswer;
-import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Questions that a model answers in a chat, in its own words, with the most likely token each time. */
 final class WrittenAnswer {
@@ -99,31 +99,46 @@ final class WrittenAnswer {
         return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
     }
 
-    /** Writes an answer, and what it is and was made of into a line. */
-    void write(Question question, ObjectNode line, BooleanSupplier cancelled) throws IOException {
-        Set<Integer> stops = generator.chatStops();
+    /** Queues a question. {@code done} gets the line once the answer and its settings are in it. */
+    void write(Question question, ObjectNode line, GenerationQueue queue, SampleSink done) throws IOException {
         // A KV cache may be allocated in advance, so room for reasoning is added only once reasoning has started.
-        AnswerBudget budget = new AnswerBudget(model.tokenizer(), question.opensReasoning, 0, tokens);
-        int[] ids = generate(question, budget, stops, cancelled);
-        if (budget.hasReasoning()) {
-            budget = new AnswerBudget(
-                    model.tokenizer(), question.opensReasoning, AnswerBudget.MAX_REASONING_TOKENS, tokens);
-            ids = generate(question, budget, stops, cancelled);
-        }
+        generate(question, question.opensReasoning, line, queue, done);
+    }
+
+    private void generate(Question question, boolean reasons, ObjectNode line, GenerationQueue queue, SampleSink done)
+            throws IOException {
+        Tokenizer words = model.tokenizer();
+        int reasoningTokens = reasons ? AnswerBudget.MAX_REASONING_TOKENS : 0;
+        Supplier<AnswerBudget> budgets =
+                () -> new AnswerBudget(words, question.opensReasoning, reasoningTokens, tokens);
+        AnswerBudget budget = budgets.get();
+        TextGenerator.Settings settings =
+                new TextGenerator.Settings(budget.total(), Sampling.GREEDY, generator.chatStops());
+        queue.add(question.ids, settings, budgets::get, completion -> {
+            completion.tokens().forEach(budget::onToken);
+            if (budget.hasReasoning() && !reasons) {
+                generate(question, true, line, queue, done);
+            } else {
+                describe(question, settings, completion.ids(), line);
+                done.accept(line);
+            }
+        });
+    }
+
+    private void describe(Question question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
+            throws IOException {
         ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
         arguments.put("arg_0", question.text);
-        arguments.putObject("arg_1").put("max_gen_toks", budget.total()).put("do_sample", false);
+        arguments
+                .putObject("arg_1")
+                .put("max_gen_toks", settings.maxNewTokens())
+                .put("do_sample", false);
         line.putArray("resps").addArray().add(generator.text(ids));
         if (question.opensReasoning) {
             line.put(STARTS_IN_REASONING, true);
         }
         line.put("question_cut", question.cut);
-        line.put(CUT_OFF, ids.length > 0 && stops.contains(ids[ids.length - 1]) ? 0.0 : 1.0);
-    }
-
-    private int[] generate(Question question, AnswerBudget budget, Set<Integer> stops, BooleanSupplier cancelled) {
-        Generator.Request request = new Generator.Request(budget.total(), Sampling.GREEDY, stops);
-        return model.generate(question.ids, request, budget, cancelled).ids();
+        line.put(CUT_OFF, ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]) ? 0.0 : 1.0);
     }
 
     /**

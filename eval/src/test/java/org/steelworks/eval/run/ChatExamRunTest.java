@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,6 +97,34 @@ class ChatExamRunTest {
                     .containsEntry("acc", right / lines.size())
                     .containsKeys("no_answer", "cut_off");
         }
+    }
+
+    @Test
+    void resumingAndSharingOutGiveTheSameLinesInOrder() throws IOException {
+        StringBuilder rows = new StringBuilder();
+        for (int i = 0; i < 20; i++) {
+            // a longer question leaves less room, so its answer ends earlier
+            rows.append("{\"question\":\"").append("1+".repeat(30 + i)).append("1?\",\"answer\":\"#### 4\"}\n");
+        }
+        write("gsm8k/test.jsonl", rows.toString());
+        EvalSpec spec = spec(EvalTask.GSM8K);
+        List<JsonNode> alone = new ArrayList<>();
+        List<JsonNode> together = new ArrayList<>();
+        EvalRun.open(spec, evaluation -> {
+            for (int i = 0; i < 20; i++) {
+                evaluation.compute(Gsm8kRun.NAME, i, i + 1L, (line, sample) -> alone.add(line));
+            }
+            evaluation.compute(Gsm8kRun.NAME, 0, 20, (line, sample) -> together.add(line));
+        });
+        AtomicBoolean stop = new AtomicBoolean();
+        assertThatThrownBy(() -> EvalRun.run(spec, (task, done, total) -> stop.set(done >= 3), stop::get))
+                .isInstanceOf(EvalStopped.class);
+
+        ScoreReport report = EvalRun.run(spec, EvalListener.NONE);
+
+        assertThat(together).isEqualTo(alone);
+        assertThat(report.resumed()).isBetween(3L, 19L);
+        assertThat(lines(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(alone.toString()));
     }
 
     /** No header, numbers for answers, tabs, gzip: the same questions. */

@@ -109,7 +109,7 @@ public final class SampleCommand implements Callable<Integer> {
     private InferenceOptions device;
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         if (completions < 1 || maxNewTokens < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--completions and --max-new-tokens must be at least 1");
         }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.eval;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -15,12 +16,18 @@ import org.steelworks.core.generation.Fingerprint;
  * @param identity digest of model and settings
  * @param device what results depend on besides, by name
  * @param samples of each task or subject, in the order of the results
+ * @param batches the batch size of each task that generates several answers at once
  */
-record EvalAbout(String identity, Map<String, String> device, Map<String, Long> samples) {
+record EvalAbout(
+        String identity,
+        Map<String, String> device,
+        Map<String, Long> samples,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Integer> batches) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     EvalAbout {
         samples = new LinkedHashMap<>(samples);
+        batches = batches == null ? Map.of() : new LinkedHashMap<>(batches);
     }
 
     /** Why answers of the other do not belong to this, a sentence; empty where they do. */

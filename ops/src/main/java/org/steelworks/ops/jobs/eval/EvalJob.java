@@ -165,7 +165,8 @@ public final class EvalJob extends ProcessPoolJob {
             return;
         }
         journal = SampleJournal.openToAdd(folder.results(), first.identity());
-        book = new SampleTracker(first.samples(), journal::had);
+        int workers = request.recipe().spec().cluster().maxWorkers();
+        book = new SampleTracker(first.samples(), first.batches(), workers, journal::had);
         lookAtEnd();
     }
 

@@ -2,7 +2,6 @@ package org.steelworks.ops.jobs.eval;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -123,14 +122,18 @@ public final class EvalMain {
     }
 
     private void answer(OpenEvaluation evaluation) throws IOException {
-        say(ABOUT + new EvalAbout(evaluation.identity(), evaluation.deviceFacts(), evaluation.samples()).write());
+        say(ABOUT
+                + new EvalAbout(
+                                evaluation.identity(),
+                                evaluation.deviceFacts(),
+                                evaluation.samples(),
+                                evaluation.batches())
+                        .write());
         try {
             while (true) {
                 Ask ask = JSON.readValue(lines.take(), Ask.class);
-                for (long sample = ask.from(); sample < ask.to(); sample++) {
-                    ObjectNode line = evaluation.compute(ask.task(), sample);
-                    say(SAMPLE + sample + " " + line);
-                }
+                evaluation.compute(
+                        ask.task(), ask.from(), ask.to(), (line, sample) -> say(SAMPLE + sample + " " + line));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -11,6 +11,12 @@ import java.util.function.BiPredicate;
 final class SampleTracker {
     private static final long SLICE = 4;
 
+    /** A slice of generated answers has up to this many batches, so that new questions fill the rows of short answers. */
+    private static final long BATCHES = 2;
+
+    /** A small evaluation gives up full batches to occupy up to this many processes. */
+    private static final int SHARES = 4;
+
     /** Samples of a task that are still to be answered, one after another. */
     record Slice(String task, long from, long to) {}
 
@@ -21,21 +27,23 @@ final class SampleTracker {
 
     /**
      * @param samples of each task
+     * @param batches the batch size of each task that has one
+     * @param workers the most processes that the job may have
      * @param had whether a sample was answered before
      */
-    SampleTracker(Map<String, Long> samples, BiPredicate<String, Long> had) {
+    SampleTracker(Map<String, Long> samples, Map<String, Integer> batches, int workers, BiPredicate<String, Long> had) {
         total = samples.values().stream().mapToLong(Long::longValue).sum();
+        long share = (total - 1) / (workers < 1 ? SHARES : Math.min(workers, SHARES)) + 1;
         samples.forEach((task, count) -> {
-            for (long at = 0; at < count; at += SLICE) {
-                long end = Math.min(count, at + SLICE);
-                long from = at;
-                // a slice is answered in order
-                while (from < end && had.test(task, from)) {
-                    from++;
-                }
-                done += from - at;
-                if (from < end) {
-                    waiting.add(new Slice(task, from, end));
+            long size = Math.max(SLICE, Math.min(share, BATCHES * batches.getOrDefault(task, 1)));
+            long from = 0;
+            for (long at = 0; at < count; at++) {
+                if (had.test(task, at)) {
+                    done++;
+                    from = at + 1;
+                } else if (at + 1 == count || (at + 1) % size == 0 || had.test(task, at + 1)) {
+                    waiting.add(new Slice(task, from, at + 1));
+                    from = at + 1;
                 }
             }
         });

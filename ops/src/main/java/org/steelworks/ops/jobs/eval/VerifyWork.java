@@ -30,7 +30,7 @@ record VerifyWork(VerificationSpec spec, Consumer<String> answers) {
         VerifyWork work = new VerifyWork(spec, answers);
         LedgerReplay.Sight sight = LedgerReplay.look(work.run(), work.checkpoints(), spec.from(), spec.to());
         answers.accept(EvalMain.ABOUT
-                + new EvalAbout(sight.identity(), sight.fingerprint().items(), Map.of()).write());
+                + new EvalAbout(sight.identity(), sight.fingerprint().items(), Map.of(), Map.of()).write());
         while (true) {
             work.verify(asks.next());
         }

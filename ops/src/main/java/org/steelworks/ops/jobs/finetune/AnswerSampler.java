@@ -5,21 +5,22 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.steelworks.checkpoint.ledger.JsonLinesFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
-import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.gpu.generate.WritingListener;
 import org.steelworks.text.chat.ChatMessage;
 
 /**
@@ -39,43 +40,12 @@ public final class AnswerSampler {
         void answered(long prompts, ObjectNode line);
     }
 
-    /** An answer while it is written. */
-    private static final class Written implements WritingListener {
-        private final List<Integer> ids = new ArrayList<>();
-        private final CountDownLatch all;
-        private volatile boolean ended;
-        private volatile RuntimeException failure;
+    /** Limits the prompts whose answers wait in memory for a long answer to an earlier prompt. */
+    private static final int MAX_PENDING = 64;
 
-        private Written(CountDownLatch all) {
-            this.all = all;
-        }
-
-        @Override
-        public boolean onToken(Completion.Token token) {
-            ids.add(token.id());
-            return true;
-        }
-
-        @Override
-        public void onEnd(Completion.End how) {
-            ended = how == Completion.End.STOP_TOKEN;
-            all.countDown();
-        }
-
-        @Override
-        public void onFailure(RuntimeException cause) {
-            failure = cause;
-            all.countDown();
-        }
-
-        RewardFunction.Answer answer() {
-            if (failure != null) {
-                throw failure;
-            }
-            return new RewardFunction.Answer(
-                    ids.stream().mapToInt(Integer::intValue).toArray(), ended);
-        }
-    }
+    /** A prompt that is not in the file yet, with its finished answers by number. */
+    private record Pending(
+            int number, String row, String asked, int[] prompt, SortedMap<Integer, RewardFunction.Answer> answers) {}
 
     private final LanguageModel model;
     private final Settings settings;
@@ -93,42 +63,52 @@ public final class AnswerSampler {
      *
      * @param rows JSON with {@code prompt} and {@code answer}
      */
-    public void write(List<String> rows, Path out, Listener listener) throws IOException, InterruptedException {
+    public void write(List<String> rows, Path out, Listener listener) throws IOException {
         TextGenerator texts = new TextGenerator(model);
         Set<Integer> ends = texts.chatStops();
-        int side = settings.completions();
+        Deque<Pending> pending = new ArrayDeque<>();
         try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", ANSWERS);
                 AnswerJudge judge = new AnswerJudge(settings.reward(), tokenizer);
-                SharedGenerator generator = model.share(new SharedGenerator.Limits(side, side, Long.MAX_VALUE, 0))) {
+                GenerationQueue queue = model.queue(settings.completions(), Thread.currentThread()::isInterrupted)) {
             for (int number = Math.toIntExact(file.lines()); number < rows.size(); number++) {
                 String row = rows.get(number);
                 String asked = RewardRow.of(row)
                         .prompt()
                         .orElseThrow(() -> new IllegalArgumentException("a row has no text 'prompt': " + row));
                 int[] prompt = texts.prompt(List.of(new ChatMessage("user", asked)));
-                ObjectNode line = line(
-                        number, asked, judge.judge(prompt, row, answers(generator, prompt, ends, number), () -> {}));
-                file.append(line);
-                listener.answered(number + 1L, line);
+                Pending next = new Pending(number, row, asked, prompt, new TreeMap<>());
+                pending.add(next);
+                for (int i = 0; i < settings.completions(); i++) {
+                    int answer = i;
+                    queue.add(prompt, request(number, answer, ends), () -> Generator.TokenListener.ALL, completion -> {
+                        boolean ended = completion.end() == Completion.End.STOP_TOKEN;
+                        next.answers.put(answer, new RewardFunction.Answer(completion.ids(), ended));
+                        appendFinished(pending, judge, file, listener);
+                    });
+                    queue.awaitRoom();
+                }
+                queue.generateWhile(() -> pending.size() >= MAX_PENDING);
             }
+            queue.finish();
             file.sync();
         }
     }
 
-    private List<RewardFunction.Answer> answers(SharedGenerator generator, int[] prompt, Set<Integer> ends, long number)
-            throws InterruptedException {
-        CountDownLatch all = new CountDownLatch(settings.completions());
-        List<Written> written = new ArrayList<>();
+    private TextGenerator.Settings request(long number, int answer, Set<Integer> ends) {
         Sampling like = settings.sampling();
-        for (int answer = 0; answer < settings.completions(); answer++) {
-            long seed = (like.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
-            Sampling own = like.withSeed(seed);
-            Written one = new Written(all);
-            written.add(one);
-            generator.begin(prompt, new Generator.Request(settings.newTokens(), own, ends), one, () -> false);
+        long seed = (like.seed() * 0x9e3779b97f4a7c15L + number) * 0xbf58476d1ce4e5b9L + answer;
+        return new TextGenerator.Settings(settings.newTokens(), like.withSeed(seed), ends);
+    }
+
+    private void appendFinished(Deque<Pending> pending, AnswerJudge judge, JsonLinesFile file, Listener listener)
+            throws IOException {
+        while (!pending.isEmpty() && pending.peek().answers.size() == settings.completions()) {
+            Pending first = pending.remove();
+            List<RewardFunction.Answer> answers = List.copyOf(first.answers.values());
+            ObjectNode line = line(first.number, first.asked, judge.judge(first.prompt, first.row, answers, () -> {}));
+            file.append(line);
+            listener.answered(first.number + 1L, line);
         }
-        all.await();
-        return written.stream().map(Written::answer).toList();
     }
 
     private static ObjectNode line(long number, String prompt, List<RewardFunction.Judged> judged) {

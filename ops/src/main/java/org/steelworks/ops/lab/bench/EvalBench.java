@@ -113,12 +113,11 @@ public record EvalBench(
             long startNs = System.nanoTime();
             long processorNs = system.getProcessCpuTime();
             for (Map.Entry<String, Long> task : evaluation.samples().entrySet()) {
-                for (long sample = 0; sample < task.getValue(); sample++) {
-                    for (JsonNode letter :
-                            evaluation.compute(task.getKey(), sample).path("filtered_resps")) {
+                evaluation.compute(task.getKey(), 0, task.getValue(), (line, sample) -> {
+                    for (JsonNode letter : line.path("filtered_resps")) {
                         scores.add(letter.get(0).asDouble());
                     }
-                }
+                });
             }
             samples.add(new Sample(
                     (System.nanoTime() - startNs) / 1e9, (system.getProcessCpuTime() - processorNs) / 1e9, scores));

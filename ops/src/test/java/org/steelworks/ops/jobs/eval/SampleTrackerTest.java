@@ -2,6 +2,7 @@ package org.steelworks.ops.jobs.eval;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -16,8 +17,29 @@ class SampleTrackerTest {
     }
 
     @Test
+    void slicesHoldBatchesAndSkipEveryAnsweredSample() {
+        SampleTracker book =
+                new SampleTracker(Map.of("sums", 100L), Map.of("sums", 16), 2, (task, sample) -> sample == 36);
+
+        assertThat(book.done()).isEqualTo(1);
+        assertThat(book.deal("a")).contains(new SampleTracker.Slice("sums", 0, 32));
+        assertThat(book.deal("b")).contains(new SampleTracker.Slice("sums", 32, 36));
+        assertThat(book.deal("c")).contains(new SampleTracker.Slice("sums", 37, 64));
+    }
+
+    @Test
+    void aStoredJobWithoutBatchSizesResumes() throws IOException {
+        EvalAbout stored = EvalAbout.read("{\"identity\":\"a\",\"device\":{},\"samples\":{\"sums\":9}}");
+
+        assertThat(stored.difference(new EvalAbout("a", Map.of(), Map.of("sums", 9L), Map.of("sums", 16))))
+                .isEmpty();
+        assertThat(new SampleTracker(stored.samples(), stored.batches(), 1, (task, sample) -> sample < 2).deal("a"))
+                .contains(new SampleTracker.Slice("sums", 2, 4));
+    }
+
+    @Test
     void shouldShareOutSlicesInOrderAndCountAnswersOnce() {
-        SampleTracker book = new SampleTracker(samples(), (task, sample) -> false);
+        SampleTracker book = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
 
         assertThat(book.deal("a")).contains(new Slice("arts", 0, 4));
         assertThat(book.deal("b")).contains(new Slice("arts", 4, 6));
@@ -35,7 +57,7 @@ class SampleTrackerTest {
 
     @Test
     void shouldGiveWhatALostProcessOwedToTheNext() {
-        SampleTracker book = new SampleTracker(samples(), (task, sample) -> false);
+        SampleTracker book = new SampleTracker(samples(), Map.of(), 2, (task, sample) -> false);
         book.deal("a");
         book.answered("a", 0);
         book.lost("a");
@@ -46,7 +68,8 @@ class SampleTrackerTest {
 
     @Test
     void shouldAskForNothingThatWasAnsweredBefore() {
-        SampleTracker book = new SampleTracker(samples(), (task, sample) -> task.equals("arts") && sample < 5);
+        SampleTracker book =
+                new SampleTracker(samples(), Map.of(), 2, (task, sample) -> task.equals("arts") && sample < 5);
 
         assertThat(book.done()).isEqualTo(5);
         assertThat(book.deal("a")).contains(new Slice("arts", 5, 6));

@@ -1,0 +1,193 @@
+package org.steelworks.eval.inference;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.steelworks.gpu.generate.BatchGenerator;
+import org.steelworks.gpu.generate.Completion;
+import org.steelworks.gpu.generate.Generator;
+import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.gpu.model.ComputeCancelled;
+
+/**
+ * Generates the completions of one caller in batches, while that caller waits. They end in any order, and none depends on
+ * the others or on the memory limit. A sequence that outgrows its memory starts again when there is room for its full
+ * length. Not thread-safe.
+ */
+public final class GenerationQueue implements AutoCloseable {
+    /** Gets a completion on the caller's thread, and may add further prompts. */
+    @FunctionalInterface
+    public interface Receiver {
+        void accept(Completion completion) throws IOException;
+    }
+
+    private record Job(
+            int[] prompt,
+            TextGenerator.Settings settings,
+            Supplier<Generator.TokenListener> listeners,
+            Receiver receiver) {}
+
+    /** One attempt at a job. The device thread calls it while the caller waits. */
+    private final class Attempt implements WritingListener {
+        private final Job job;
+        private final Generator.TokenListener listener;
+        private final List<Completion.Token> tokens = new ArrayList<>();
+        private int reservedTokens;
+        private boolean outgrown;
+        private Completion.End end;
+
+        private Attempt(Job job, int reservedTokens) {
+            this.job = job;
+            this.listener = job.listeners.get();
+            this.reservedTokens = reservedTokens;
+        }
+
+        private long bytes() {
+            return limits.bytes(job.prompt.length, reservedTokens);
+        }
+
+        private void begin(BatchGenerator<?> generator) {
+            // libtorch allocates the whole cache now, and the CPU decoder adds pages as it needs them
+            int most = limits.size().paged() ? job.settings.maxNewTokens() : reservedTokens;
+            open.add(this);
+            try {
+                makeRoom.accept(BatchGenerator.capacity(limits.size().spec(), job.prompt.length, most));
+                Generator.Request request =
+                        new Generator.Request(most, job.settings.sampling(), job.settings.stopIds());
+                generator.begin(job.prompt, request, this, cancelled);
+            } catch (RuntimeException e) {
+                onFailure(e);
+            }
+        }
+
+        @Override
+        public boolean onToken(Completion.Token token) {
+            tokens.add(token);
+            if (!listener.onToken(token)) {
+                return false;
+            }
+            if (tokens.size() == reservedTokens && reservedTokens < job.settings.maxNewTokens()) {
+                reservedTokens++;
+                outgrown = !limits.size().paged() || (open.size() > 1 && reservedBytes() > limits.memory());
+            }
+            return !outgrown;
+        }
+
+        @Override
+        public void onEnd(Completion.End how) {
+            open.remove(this);
+            end = how;
+            if (outgrown && how != Completion.End.STOP_TOKEN) {
+                waiting.addFirst(new Attempt(job, job.settings.maxNewTokens()));
+            } else {
+                ended.add(this);
+            }
+        }
+
+        @Override
+        public void onFailure(RuntimeException cause) {
+            open.remove(this);
+            if (failure == null) {
+                failure = cause;
+            }
+        }
+    }
+
+    private final BatchLimits limits;
+    private final SharedGenerator.OnDevice device;
+    private final IntConsumer makeRoom;
+    private final BooleanSupplier cancelled;
+    private final Deque<Attempt> waiting = new ArrayDeque<>();
+    private final List<Attempt> open = new ArrayList<>();
+    private final Deque<Attempt> ended = new ArrayDeque<>();
+    private RuntimeException failure;
+
+    /** @param makeRoom prepares the device for a sequence of so many positions, or throws */
+    GenerationQueue(
+            BatchLimits limits, SharedGenerator.OnDevice device, IntConsumer makeRoom, BooleanSupplier cancelled) {
+        this.limits = limits;
+        this.device = device;
+        this.makeRoom = makeRoom;
+        this.cancelled = cancelled;
+    }
+
+    /** The most sequences that are generated at once. */
+    public int rows() {
+        return limits.rows();
+    }
+
+    /**
+     * Queues a prompt. Call {@link #awaitRoom} between prompts to keep the queue short.
+     *
+     * @param listeners gives a new listener for each attempt
+     */
+    public void add(
+            int[] prompt,
+            TextGenerator.Settings settings,
+            Supplier<Generator.TokenListener> listeners,
+            Receiver receiver) {
+        Job job = new Job(prompt, settings, listeners, receiver);
+        waiting.add(new Attempt(job, limits.firstTokens(prompt.length, settings.maxNewTokens())));
+    }
+
+    /** Generates until a row is free. */
+    public void awaitRoom() throws IOException {
+        generateWhile(() -> waiting.size() + open.size() >= limits.rows());
+    }
+
+    /** Generates until every completion is delivered. */
+    public void finish() throws IOException {
+        generateWhile(() -> true);
+    }
+
+    /** Generates while the condition holds and work is left. A failure is thrown once the other open sequences are delivered. */
+    public void generateWhile(BooleanSupplier condition) throws IOException {
+        while (failure == null && waiting.size() + open.size() > 0 && condition.getAsBoolean()) {
+            advance();
+        }
+        if (failure != null) {
+            while (!open.isEmpty()) {
+                advance();
+            }
+            throw failure;
+        }
+    }
+
+    private void advance() throws IOException {
+        if (cancelled.getAsBoolean()) {
+            throw new ComputeCancelled("the next token");
+        }
+        device.run("generation", generator -> {
+            while (failure == null && !waiting.isEmpty() && fits(waiting.peek())) {
+                waiting.remove().begin(generator);
+            }
+            int before = open.size();
+            do {
+                generator.advance();
+            } while (before > 0 && open.size() == before);
+        });
+        while (!ended.isEmpty()) {
+            Attempt done = ended.remove();
+            done.job.receiver.accept(new Completion(done.tokens, done.end));
+        }
+    }
+
+    private boolean fits(Attempt next) {
+        return open.isEmpty() || (open.size() < limits.rows() && reservedBytes() + next.bytes() <= limits.memory());
+    }
+
+    private long reservedBytes() {
+        return open.stream().mapToLong(Attempt::bytes).sum();
+    }
+
+    /** Discards unfinished sequences. */
+    @Override
+    public void close() {
+        device.run("end all sequences", BatchGenerator::close);
+    }
+}

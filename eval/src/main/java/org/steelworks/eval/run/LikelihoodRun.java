@@ -1,0 +1,20 @@
+package org.steelworks.eval.run;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.steelworks.eval.inference.GenerationQueue;
+
+/** A task that scores given text, one sample at a time, and generates nothing. */
+interface LikelihoodRun extends TaskRun {
+    /** Computes a sample: the line of the samples file, with its metrics. */
+    ObjectNode compute(long sample, BooleanSupplier cancelled) throws IOException;
+
+    @Override
+    default void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink done)
+            throws IOException {
+        // the answers of an earlier task may still hold the device's memory
+        queue.finish();
+        done.accept(compute(sample, cancelled));
+    }
+}
