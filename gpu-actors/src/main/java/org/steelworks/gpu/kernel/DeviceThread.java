@@ -1,6 +1,5 @@
 package org.steelworks.gpu.kernel;
 
-import ai.djl.engine.Engine;
 import ai.djl.pytorch.jni.JniUtils;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -8,6 +7,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
+import org.steelworks.gpu.tensor.Libtorch;
+import org.steelworks.gpu.tensor.Placement;
 
 /**
  * The one thread that calls libtorch. Tasks run in the order of submission; whatever a task throws reaches its
@@ -32,11 +33,20 @@ public final class DeviceThread implements AutoCloseable {
         this.thread.setDaemon(true);
     }
 
+    /** Starts the thread with the build of libtorch that work on that device takes. */
+    public static DeviceThread start(Placement placement, DeviceSettings settings) {
+        Libtorch.choose(placement);
+        return start(settings);
+    }
+
     /** Starts the thread, loads libtorch on it and waits for that; fails where libtorch cannot be loaded. */
     public static DeviceThread start(DeviceSettings settings) {
         DeviceThread device = startWithoutLibtorch(settings.queueCapacity());
         try {
-            device.call("load libtorch", () -> configure(settings));
+            device.call("load libtorch", () -> {
+                loadLibtorch(settings.threads());
+                return null;
+            });
         } catch (RuntimeException | Error e) {
             device.close();
             throw e;
@@ -51,12 +61,12 @@ public final class DeviceThread implements AutoCloseable {
         return device;
     }
 
-    private static Void configure(DeviceSettings settings) {
-        Engine.getEngine("PyTorch");
+    /** Loads libtorch on a thread that started without it. Device thread only. */
+    public static void loadLibtorch(int threads) {
+        Libtorch.load();
         JniUtils.setGraphExecutorOptimize(false);
         JniUtils.setGradMode(true);
-        useThreads(settings.threads());
-        return null;
+        useThreads(threads);
     }
 
     /** Sets the threads of one operator for all later calls. Device thread only. */

@@ -34,6 +34,14 @@ public final class CudaDriver {
         }
     }
 
+    /** The number of GPUs that this process sees. */
+    static int deviceCount() {
+        int[] count = new int[1];
+        require("cuInit", 0);
+        require("cuDeviceGetCount", (Object) count);
+        return count[0];
+    }
+
     /** Such as {@code NVIDIA H800}. */
     public static String deviceName() {
         byte[] name = new byte[256];

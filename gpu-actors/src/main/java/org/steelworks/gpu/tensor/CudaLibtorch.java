@@ -16,9 +16,16 @@ final class CudaLibtorch {
     static void prepare(Engine engine) {
         Path folder = Path.of(LibUtils.getLibtorchPath());
         if (!Files.exists(folder.resolve("libtorch_cuda.so"))) {
-            throw new DeviceMissingException("device cuda: libtorch " + engine.getVersion()
-                    + " in this process is a CPU-only build. Install a CUDA build (steel doctor says how),"
-                    + " or use device cpu");
+            GpuSetup setup = GpuSetup.here();
+            String cpuOnly = "libtorch " + engine.getVersion() + " in this process is a CPU-only build";
+            throw new DeviceMissingException("device cuda: "
+                    + switch (setup.state()) {
+                        case NO_GPU ->
+                            cpuOnly + ", and " + setup.problem()
+                                    + ". Then run steel gpu install and steel doctor, or use device cpu";
+                        case UNUSABLE, NOT_INSTALLED -> setup.problem();
+                        case READY -> cpuOnly + "; start the command or node again";
+                    });
         }
         if (!engine.hasCapability(StandardCapabilities.CUDA) || engine.getGpuCount() == 0) {
             throw new DeviceMissingException(CudaDriver.unavailable()

@@ -34,7 +34,8 @@ public final class DeviceMemory implements AutoCloseable {
      * @throws DeviceMissingException when this libtorch or this machine has no such device
      */
     public static DeviceMemory of(Placement placement) {
-        Engine engine = Engine.getEngine("PyTorch");
+        Libtorch.choose(placement);
+        Engine engine = Libtorch.load();
         if (placement != Placement.CUDA) {
             return new DeviceMemory(placement, (PtNDManager) engine.newBaseManager(Device.cpu()));
         }

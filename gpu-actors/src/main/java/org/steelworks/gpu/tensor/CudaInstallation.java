@@ -1,0 +1,31 @@
+package org.steelworks.gpu.tensor;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The folder into which {@code steel gpu install} puts the CUDA build of libtorch. It may not exist. */
+public record CudaInstallation(Path root) {
+    /** Names the folder. The launcher gives it a default. */
+    public static final String VARIABLE = "STEEL_CUDA_DIR";
+
+    /** Empty in a process that does not descend from the launcher. */
+    public static Optional<CudaInstallation> ofProcess() {
+        return Optional.ofNullable(System.getenv(VARIABLE))
+                .filter(folder -> !folder.isBlank())
+                .map(folder -> new CudaInstallation(Path.of(folder).toAbsolutePath()));
+    }
+
+    /** The unpacked libraries. The folder gets this name only when it is complete. The launcher has the same name. */
+    public Path libraries() {
+        return root.resolve("torch-2.7.1-cu126");
+    }
+
+    public boolean isInstalled() {
+        return Files.isRegularFile(libtorch().resolve("libtorch_cuda.so"));
+    }
+
+    Path libtorch() {
+        return libraries().resolve("torch/lib");
+    }
+}

@@ -1,0 +1,136 @@
+package org.steelworks.gpu.tensor;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Whether this machine has NVIDIA GPUs, and whether they are set up. Finding out loads no libtorch and takes no GPU memory.
+ *
+ * @param count the GPUs that the driver shows to this process
+ * @param name of the first GPU; empty if the driver shows none
+ * @param problem the cause and what to do, in one sentence; empty if the GPUs are ready
+ */
+public record GpuSetup(State state, int count, String name, String problem) {
+    private static final String DRIVER_ADVICE = "install NVIDIA's driver 525 or newer";
+    /** Programs for CUDA 12.6 run on every driver for CUDA 12. */
+    private static final int OLDEST_DRIVER = 12;
+    // The build has code for sm_50 to sm_90.
+    private static final int OLDEST_CAPABILITY = 50;
+    private static final int NEWEST_CAPABILITY = 90;
+
+    public enum State {
+        /** There is no GPU, or the user has hidden all. */
+        NO_GPU,
+        /** The driver or the card rules out the build that {@code steel gpu install} installs. */
+        UNUSABLE,
+        NOT_INSTALLED,
+        READY
+    }
+
+    /** Where the CUDA build of libtorch comes from. */
+    public enum Build {
+        NONE,
+        INSTALLED,
+        /** {@code PYTORCH_LIBRARY_PATH} names a CUDA build. */
+        MANUAL,
+        /** {@code PYTORCH_LIBRARY_PATH} names something else. */
+        MANUAL_WITHOUT_CUDA;
+
+        public static Build here() {
+            String manual = System.getenv(Libtorch.PATH_VARIABLE);
+            if (manual != null) {
+                boolean cuda = Stream.of(manual.split(File.pathSeparator))
+                        .map(Path::of)
+                        .map(path -> Files.isRegularFile(path)
+                                ? path.toAbsolutePath().getParent()
+                                : path)
+                        .anyMatch(folder -> Files.exists(folder.resolve("libtorch_cuda.so")));
+                return cuda ? MANUAL : MANUAL_WITHOUT_CUDA;
+            }
+            return CudaInstallation.ofProcess()
+                            .filter(CudaInstallation::isInstalled)
+                            .isPresent()
+                    ? INSTALLED
+                    : NONE;
+        }
+    }
+
+    /** Asks the driver. */
+    public static GpuSetup here() {
+        String visible = System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "all");
+        if (visible.isBlank() || visible.startsWith("-")) {
+            return new GpuSetup(State.NO_GPU, 0, "", "CUDA_VISIBLE_DEVICES hides all GPUs; unset it");
+        }
+        try {
+            Optional<String> unavailable = CudaDriver.unavailable();
+            if (unavailable.isPresent()) {
+                return withoutDriver(unavailable.get(), PciDevices.HERE.hasNvidiaGpu());
+            }
+            return of(
+                    CudaDriver.deviceCount(),
+                    CudaDriver.deviceName(),
+                    CudaDriver.capability(),
+                    CudaDriver.driverVersion(),
+                    Build.here());
+        } catch (DeviceMissingException e) {
+            return withoutDriver(e.getMessage(), true);
+        }
+    }
+
+    static GpuSetup withoutDriver(String cause, boolean hasCard) {
+        return new GpuSetup(
+                hasCard ? State.UNUSABLE : State.NO_GPU,
+                0,
+                "",
+                cause + "; " + DRIVER_ADVICE + " and check that nvidia-smi lists a GPU (a container needs --gpus all)");
+    }
+
+    /**
+     * @param capability 80 for 8.0
+     * @param driver the newest CUDA version that the driver supports, such as {@code 12.8}
+     */
+    static GpuSetup of(int count, String name, int capability, String driver, Build build) {
+        String card = name + " has compute capability " + capability / 10 + "." + capability % 10;
+        String problem;
+        if (Integer.parseInt(driver.split("\\.", 2)[0]) < OLDEST_DRIVER) {
+            problem = "the driver supports only CUDA " + driver + ", but libtorch needs CUDA 12; " + DRIVER_ADVICE;
+        } else if (capability < OLDEST_CAPABILITY) {
+            problem = card + ", but libtorch needs at least 5.0; use the CPU or a newer GPU";
+        } else if (capability > NEWEST_CAPABILITY && build != Build.MANUAL) {
+            problem = card + ", which the CUDA 12.6 build of steel gpu install does not support;"
+                    + " follow \"Manual set-up\" in docs/guides/gpu.md";
+        } else if (build == Build.MANUAL_WITHOUT_CUDA) {
+            problem = Libtorch.PATH_VARIABLE + " names no CUDA build of libtorch; unset it and run steel gpu install";
+        } else if (build == Build.NONE) {
+            return new GpuSetup(
+                    State.NOT_INSTALLED, count, name, "the CUDA libraries are not installed; run steel gpu install");
+        } else {
+            return new GpuSetup(State.READY, count, name, "");
+        }
+        return new GpuSetup(State.UNUSABLE, count, name, problem);
+    }
+
+    public boolean ready() {
+        return state == State.READY;
+    }
+
+    /**
+     * The line for a command that is about to use the CPU. Empty on a machine without a GPU.
+     *
+     * @param howToUse what selects the GPU, such as {@code add --device cuda}; empty if the command does so by itself
+     */
+    public Optional<String> cpuNotice(String howToUse) {
+        String start = "Using the CPU, not this machine's " + (name.isEmpty() ? "NVIDIA GPU" : name) + ": ";
+        return switch (state) {
+            case NO_GPU -> Optional.empty();
+            case UNUSABLE -> Optional.of(start + problem);
+            case NOT_INSTALLED ->
+                Optional.of(start + "to use the GPU, run steel gpu install"
+                        + (howToUse.isEmpty() ? "" : ", then " + howToUse));
+            case READY -> howToUse.isEmpty() ? Optional.empty() : Optional.of(start + "to use the GPU, " + howToUse);
+        };
+    }
+}

@@ -1,0 +1,72 @@
+package org.steelworks.gpu.tensor;
+
+import ai.djl.engine.Engine;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Chooses and loads the one libtorch that a process can have. Work on a GPU takes the build of {@code steel gpu install}. Work on
+ * the CPU takes the bundled build, because the build is part of a run's fingerprint. {@code PYTORCH_LIBRARY_PATH} overrides both.
+ */
+public final class Libtorch {
+    static final String PATH_VARIABLE = "PYTORCH_LIBRARY_PATH";
+
+    private static final AtomicBoolean LOADED = new AtomicBoolean();
+    private static final AtomicBoolean INSTALLED_CHOSEN = new AtomicBoolean();
+
+    private Libtorch() {}
+
+    /** Whether work on the CPU and work on a GPU take different builds on this machine. */
+    public static boolean dependsOnDevice() {
+        return GpuSetup.Build.here() == GpuSetup.Build.INSTALLED
+                && GpuSetup.here().ready();
+    }
+
+    /** Announces where this process will compute. It has no effect once libtorch is loaded, or once a GPU was announced. */
+    public static synchronized void choose(Placement placement) {
+        if (!LOADED.get() && !INSTALLED_CHOSEN.get()) {
+            INSTALLED_CHOSEN.set(takesInstalled(placement));
+        }
+    }
+
+    /** Whether this process has loaded another build than work on that device takes. */
+    public static synchronized boolean needsNewProcess(Placement placement) {
+        return LOADED.get() && INSTALLED_CHOSEN.get() != takesInstalled(placement);
+    }
+
+    private static boolean takesInstalled(Placement placement) {
+        return placement == Placement.CUDA && dependsOnDevice();
+    }
+
+    /** Loads the chosen build, unless it is loaded. */
+    public static synchronized Engine load() {
+        Engine engine = INSTALLED_CHOSEN.get() && !LOADED.get()
+                ? loadInstalled(CudaInstallation.ofProcess().orElseThrow())
+                : Engine.getEngine("PyTorch");
+        LOADED.set(true);
+        return engine;
+    }
+
+    private static Engine loadInstalled(CudaInstallation installation) {
+        System.setProperty(PATH_VARIABLE, installation.libtorch().toString());
+        // DJL's only JNI library for CUDA has this name. It also fits the build for CUDA 12.6.
+        System.setProperty("PYTORCH_FLAVOR", "cu128");
+        try {
+            // cuSPARSE would otherwise take the older library of a CUDA toolkit in LD_LIBRARY_PATH.
+            System.load(installation
+                    .libraries()
+                    .resolve("nvidia/nvjitlink/lib/libnvJitLink.so.12")
+                    .toString());
+            return Engine.getEngine("PyTorch");
+        } catch (RuntimeException | LinkageError e) {
+            Throwable cause = e;
+            while (cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            DeviceMissingException failure =
+                    new DeviceMissingException("device cuda: the CUDA libraries cannot be loaded (" + cause.getMessage()
+                            + "); run steel gpu install to repair them");
+            failure.initCause(e);
+            throw failure;
+        }
+    }
+}
