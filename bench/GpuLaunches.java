@@ -1,11 +1,18 @@
 import com.sun.jna.NativeLibrary;
+import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.TorchDecoder;
@@ -13,6 +20,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
@@ -32,8 +40,8 @@ final class GpuLaunches {
         }
     }
 
-    private static List<Long> count(ParameterTable table, String[] arguments) {
-        FlatVectors zeros = FlatVectors.repeating(table, DType.BF16, ByteBuffer.allocate(1 << 16));
+    private static List<Long> count(ParameterTable table, String[] arguments) throws IOException {
+        FlatVectors zeros = sparseWeights(table, Path.of(arguments[0], "weights"));
         try (KernelLibrary gpu = KernelLibrary.open(Placement.CUDA);
                 SteelDecoder network = new SteelDecoder(gpu, table, TrainSpec.Precision.BF16_MIXED);
                 DeviceVectors weights = network.bind(zeros)) {
@@ -41,23 +49,31 @@ final class GpuLaunches {
             List<Long> counts = new ArrayList<>();
             counts.add(launches(() -> decoder.read(new int[Integer.parseInt(arguments[1])], -1, () -> false)));
             for (int i = 3; i < arguments.length; i++) {
-                counts.add(step(decoder, Integer.parseInt(arguments[2]), Integer.parseInt(arguments[i])));
+                counts.add(step(network, weights, Integer.parseInt(arguments[2]), Integer.parseInt(arguments[i])));
             }
             return counts;
         }
     }
 
-    private static <S> long step(Decoder<S> decoder, int position, int rows) {
-        List<S> open = new ArrayList<>();
-        while (open.size() < rows) {
-            S sequence = decoder.open(new int[position], position + 1, -1);
-            for (int read = 0; read < position; ) {
-                read += decoder.prefill(sequence, List.of(), () -> false).tokens();
+    /** The counting stand-in never reads weights, so those in a sparse file take no memory. */
+    private static FlatVectors sparseWeights(ParameterTable table, Path path) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            List<ByteBuffer> buffers = new ArrayList<>();
+            for (FlatVector vector : table.vectors()) {
+                long bytes = vector.length() * FlatVectors.type(vector, DType.BF16).bytes();
+                buffers.add(file.getChannel().map(MapMode.READ_WRITE, 0, bytes).order(ByteOrder.LITTLE_ENDIAN));
             }
-            open.add(sequence);
+            return FlatVectors.filled(table, DType.BF16, buffers);
         }
-        long launches = launches(() -> decoder.step(open, new int[rows], rows));
-        open.forEach(decoder::discard);
+    }
+
+    private static long step(SteelDecoder network, DeviceVectors weights, int position, int rows) {
+        List<KvCache> caches = Stream.generate(() -> network.cache(position + 1)).limit(rows).toList();
+        network.read(new int[position], weights, caches.get(0), () -> false).close();
+        caches.stream().skip(1).forEach(cache -> network.copy(caches.get(0), cache, position));
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) rows * network.table().spec().vocabSize());
+        long launches = launches(() -> network.step(new int[rows], weights, caches, rows, logits, () -> false));
+        caches.forEach(KvCache::close);
         return launches;
     }
 

@@ -38,7 +38,7 @@ CONFIG = transformers.LlamaConfig(
 
 def count_steelworks() -> list[int]:
     opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
-    java = ["java", "-XX:MaxDirectMemorySize=3g", *opens, "-cp", class_path(BENCH.parent)]
+    java = ["java", "-XX:TieredStopAtLevel=1", *opens, "-cp", class_path(BENCH.parent)]
     with tempfile.TemporaryDirectory() as folder:
         CONFIG.save_pretrained(folder)
         output = subprocess.check_output(
