@@ -22,6 +22,7 @@ import org.steelworks.checkpoint.store.SafetensorsWriter;
 import org.steelworks.checkpoint.testkit.TinyModels;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.Bfloat16;
 
 class ModelImportTest {
     @TempDir
@@ -43,6 +44,23 @@ class ModelImportTest {
         String text = Files.readString(file);
         assertThat(text).contains(from);
         Files.writeString(file, text.replace(from, to));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"f32", "bf16"})
+    void shouldReadARangeAsBf16(String name) throws IOException {
+        try (ModelImport model = ModelImport.open(TinyModels.folder(name))) {
+            Parameter parameter = model.table().parameters().get(0);
+            ByteBuffer wide = model.tensor(parameter.name()).bytes();
+            ByteBuffer range = ByteBuffer.allocate(20 * Short.BYTES).order(wide.order());
+
+            model.readBf16(parameter, 7, range);
+
+            for (int i = 0; i < 20; i++) {
+                assertThat(range.getShort(i * Short.BYTES))
+                        .isEqualTo(Bfloat16.of(wide.getFloat((7 + i) * Float.BYTES)));
+            }
+        }
     }
 
     @Test
