@@ -1,7 +1,5 @@
 package org.steelworks.gpu.model;
 
-import org.steelworks.core.spec.ModelSpec;
-
 /** Keys and values of one sequence in all layers. The weights must not change while it is open. Device thread only. */
 public final class KvCache implements AutoCloseable {
     private final KvStore store;
@@ -11,16 +9,6 @@ public final class KvCache implements AutoCloseable {
     KvCache(KvStore store, int capacity) {
         this.store = store;
         this.capacity = capacity;
-    }
-
-    /** Bytes of a cache for so many positions. */
-    public static long bytes(ModelSpec spec, int capacity) {
-        return 2L
-                * spec.layers()
-                * spec.attention().kvHeads()
-                * capacity
-                * spec.attention().headSize()
-                * Float.BYTES;
     }
 
     /** Positions that it has room for. */
