@@ -18,7 +18,8 @@ import org.steelworks.core.spec.TrainSpec;
  *     reduced buckets that other members read
  * @param inbox what it reads of other members' gradients: roots of buckets it is primary of, and reduced buckets of the others. Between
  *     workers of one machine that is their memory, mapped: it counts as resident for both, and exists once
- * @param reference weights that the run began with, where each step compares with them or they are LoRA's frozen base
+ * @param reference weights that the run began with, where each step compares with them or they are LoRA's frozen base;
+ *     0 where they are on a device
  * @param moments AdamW's two, of the buckets it holds
  * @param snapshots buckets that are copied while a checkpoint is written and training goes on
  * @param activations of one micro-batch, at their peak, or the keys and values of the answers that the model writes before, whichever
@@ -104,7 +105,7 @@ public record MemoryPlan(
                 apart,
                 gradients + readByOthers * element,
                 elements / workers * (workers - 1 + replicas - 1) * element,
-                shape.reference(table, train),
+                host ? shape.reference(table, train) : 0,
                 held * FP32 * 2,
                 snapshots(table),
                 activations,

@@ -16,16 +16,20 @@ import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.CommonBuffer;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
 
 /**
  * Compute weights of the model that a run began with, which never change: one memory for all workers of a machine where there is room.
- * They are the reference of DPO and GRPO, and the frozen base of LoRA. Device thread only.
+ * They are the reference of DPO and GRPO, and the frozen base of LoRA. A GPU's worker keeps no copy on the host.
+ * Device thread only.
  */
 final class ReferenceWeights implements AutoCloseable {
+    private final KernelLibrary library;
     private final SteelDecoder decoder;
     private final ParameterTable table;
     private final DType matrices;
@@ -33,7 +37,8 @@ final class ReferenceWeights implements AutoCloseable {
     private final List<CommonBuffer> buffers = new ArrayList<>();
     private DeviceVectors device;
 
-    ReferenceWeights(SteelDecoder decoder, TrainSpec.Precision precision, BufferSource memory) {
+    ReferenceWeights(KernelLibrary library, SteelDecoder decoder, TrainSpec.Precision precision, BufferSource memory) {
+        this.library = library;
         this.decoder = decoder;
         this.table = decoder.table().base();
         this.matrices = precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32;
@@ -51,19 +56,17 @@ final class ReferenceWeights implements AutoCloseable {
             return;
         }
         StateSource source = decoder.table().spec().hasLora() ? ofRun.frozen() : ofRun;
-        BucketPlan plan = BucketPlan.of(table);
+        DeviceVectors.Reader reader = reader(source);
+        if (library.memory().placement() == Placement.CUDA) {
+            device = DeviceVectors.upload(library, table, matrices, reader);
+            return;
+        }
         String beginning = source.beginning();
         for (FlatVector vector : table.vectors()) {
             int number = vector.ordinal();
             DType type = FlatVectors.type(vector, matrices);
             long bytes = vector.length() * type.bytes();
-            CommonBuffer.Filler filler = into -> {
-                for (Bucket bucket : plan.buckets()) {
-                    if (bucket.vector() == number) {
-                        read(source, bucket, type, into);
-                    }
-                }
-            };
+            CommonBuffer.Filler filler = into -> reader.read(vector, into);
             buffers.add(
                     beginning.isEmpty()
                             ? CommonBuffer.alone(bytes, filler)
@@ -78,7 +81,21 @@ final class ReferenceWeights implements AutoCloseable {
         device = loaded;
     }
 
-    private static void read(StateSource source, Bucket bucket, DType type, ByteBuffer vector) throws IOException {
+    private DeviceVectors.Reader reader(StateSource source) {
+        List<Bucket> buckets = BucketPlan.of(table).buckets();
+        long longest = buckets.stream().mapToLong(Bucket::length).max().orElseThrow();
+        ByteBuffer scratch = AlignedBuffers.allocate(DType.F32, matrices == DType.F32 ? 0 : longest);
+        return (vector, into) -> {
+            for (Bucket bucket : buckets) {
+                if (bucket.vector() == vector.ordinal()) {
+                    read(source, bucket, FlatVectors.type(vector, matrices), into, scratch);
+                }
+            }
+        };
+    }
+
+    private static void read(StateSource source, Bucket bucket, DType type, ByteBuffer vector, ByteBuffer scratch)
+            throws IOException {
         ByteBuffer into = vector.slice(
                         Math.toIntExact(bucket.offset() * type.bytes()),
                         Math.toIntExact((long) bucket.length() * type.bytes()))
@@ -86,7 +103,7 @@ final class ReferenceWeights implements AutoCloseable {
         if (type == DType.F32) {
             source.read(Base.initial(), bucket, into, null, null);
         } else {
-            ByteBuffer wide = AlignedBuffers.allocate(DType.F32, bucket.length());
+            ByteBuffer wide = scratch.slice(0, bucket.length() * Float.BYTES).order(scratch.order());
             source.read(Base.initial(), bucket, wide.duplicate().order(wide.order()), null, null);
             Bfloat16.narrow(wide, into);
         }

@@ -173,7 +173,7 @@ public final class RunDevice implements AutoCloseable {
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
         this.weights = decoder.mirror(memory.computeWeights());
         this.judge = judge;
-        this.reference = setup.needsStart() ? new ReferenceWeights(decoder, precision, gradients) : null;
+        this.reference = setup.needsStart() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
         this.leaves = new LeafComputation(pool(setup), weights, roots, setup, work(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
