@@ -373,6 +373,11 @@ public final class LanguageModel implements AutoCloseable {
         return queue(limits, cancelled);
     }
 
+    /** Bytes that the GPU has for the texts of {@link #share} if no prefix is cached; unlimited on a CPU. */
+    public long cacheRoom(int rows) {
+        return gpu == null ? Long.MAX_VALUE : gpu.openBytes(rows) + gpu.prefixBytes();
+    }
+
     GenerationQueue queue(BatchLimits limits, BooleanSupplier cancelled) {
         return new GenerationQueue(limits, driver(decoder, limits.rows()), this::makeRoom, cancelled);
     }

@@ -21,6 +21,9 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
 
     private static final int RESERVE_DIVISOR = 16;
 
+    /** The assumed size of a process's CUDA context. */
+    private static final long MAX_CONTEXT = GIB / 2;
+
     /** A GPU with bf16 and nothing on it, of which only the size is known. */
     public static GpuBudget ofSize(long bytes) {
         return new GpuBudget(FIRST_WITH_BF16, bytes, bytes);
@@ -29,6 +32,12 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The same GPU without other programs. */
     public GpuBudget idle() {
         return new GpuBudget(capability, totalBytes, totalBytes);
+    }
+
+    /** The share of each of so many processes that are yet to start, and will each create a CUDA context. */
+    public GpuBudget forWorkers(int count) {
+        long context = Math.min(MAX_CONTEXT, totalBytes / RESERVE_DIVISOR);
+        return new GpuBudget(capability, totalBytes, Math.max(0, freeBytes / count - context));
     }
 
     public boolean hasBf16() {
@@ -60,7 +69,8 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
                 + (setting == null ? otherwise : setting);
     }
 
-    private static String size(long bytes) {
+    /** In GiB or MiB, for messages. */
+    public static String size(long bytes) {
         return bytes >= GIB
                 ? String.format(Locale.ROOT, "%.2f GiB", bytes / (double) GIB)
                 : String.format(Locale.ROOT, "%.2f MiB", bytes / (double) (1 << 20));

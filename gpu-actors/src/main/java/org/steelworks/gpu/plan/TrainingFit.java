@@ -26,8 +26,13 @@ public record TrainingFit(
 
     /** Whether it fits even if the estimate is too low. This is the test for choosing settings. */
     public boolean fits(GpuBudget gpu) {
+        return plannedBytes() <= gpu.usableBytes();
+    }
+
+    /** The peak with a margin for the estimate's error. */
+    public long plannedBytes() {
         DevicePlan plan = plan(length, headChunkRows);
-        return plan.total() + ERROR * plan.activations() <= gpu.usableBytes();
+        return plan.total() + (long) (ERROR * plan.activations());
     }
 
     /** Both sizes and what to change, if the estimate exceeds the free memory. */

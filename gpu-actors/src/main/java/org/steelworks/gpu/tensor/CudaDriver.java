@@ -51,22 +51,33 @@ public final class CudaDriver {
 
     /** The compute capability: 80 for 8.0. */
     public static int capability() {
-        return 10 * attribute(CAPABILITY_MAJOR) + attribute(CAPABILITY_MINOR);
+        return capability(device());
+    }
+
+    static int capability(int device) {
+        return 10 * attribute(CAPABILITY_MAJOR, device) + attribute(CAPABILITY_MINOR, device);
     }
 
     public static int multiprocessors() {
-        return attribute(MULTIPROCESSORS);
+        return attribute(MULTIPROCESSORS, device());
     }
 
     public static long memoryBytes() {
+        return memoryBytes(device());
+    }
+
+    static long memoryBytes(int device) {
         long[] bytes = new long[1];
-        require("cuDeviceTotalMem_v2", bytes, device());
+        require("cuDeviceTotalMem_v2", bytes, device);
         return bytes[0];
     }
 
     /** Bytes that no process uses, once this process has a context. It is 0 if other programs leave no room for one. */
     static long freeBytes() {
-        int device = device();
+        return freeBytes(device());
+    }
+
+    static long freeBytes(int device) {
         Pointer[] context = new Pointer[1];
         int result = call("cuDevicePrimaryCtxRetain", context, device);
         if (result == OUT_OF_MEMORY || result == DEVICE_UNAVAILABLE) {
@@ -105,16 +116,20 @@ public final class CudaDriver {
                 .collect(Collectors.joining("."));
     }
 
-    private static int attribute(int attribute) {
+    private static int attribute(int attribute, int device) {
         int[] value = new int[1];
-        require("cuDeviceGetAttribute", value, attribute, device());
+        require("cuDeviceGetAttribute", value, attribute, device);
         return value[0];
     }
 
     private static int device() {
+        return device(0);
+    }
+
+    static int device(int ordinal) {
         int[] device = new int[1];
         require("cuInit", 0);
-        require("cuDeviceGet", device, 0);
+        require("cuDeviceGet", device, ordinal);
         return device[0];
     }
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.finetune;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -25,7 +27,9 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
@@ -35,6 +39,7 @@ import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -122,6 +127,9 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Mixin
     private LocalTraining training;
 
+    @Mixin
+    private DeviceChoice device;
+
     /** Its options are passed on to {@code steel submit}. */
     @Mixin
     private ClusterOptions cluster;
@@ -129,16 +137,30 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
-        if (!local) {
-            // a cluster that cannot be reached is reported before any work
-            cluster.client().status();
-        }
+        Optional<TrainSpec.Device> asked = device.asked(sets);
+        // a cluster that cannot be reached is reported before any work
+        JsonNode status = local ? null : cluster.client().status();
         Request request = request();
         OutputFolder folder = new OutputFolder(out.toAbsolutePath().normalize());
+        Consumer<String> say = spec.commandLine().getErr()::println;
         if (folder.isPlanned()) {
             requireResumable(folder, request);
+            TrainSpec.Device began = device.requireSame(folder.recipe(), "--out");
+            if (local) {
+                DeviceChoice.gpus(Optional.of(began), say);
+            }
         } else {
-            plan(folder, request, local);
+            requireInputs(request);
+
+            Hardware hardware = local
+                    ? Hardware.here(DeviceChoice.gpus(asked, say).stream()
+                            .map(gpu -> gpu.forWorkers(1))
+                            .toList())
+                    : ClusterHardware.of(status, asked, say);
+            plan(
+                    folder,
+                    request,
+                    new Planner(spec, request, folder, hardware, asked.isPresent(), training.overrides()));
         }
         return local ? train(folder, request) : submit(folder);
     }
@@ -212,7 +234,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private void plan(OutputFolder folder, Request request, boolean local) throws IOException, InterruptedException {
+    private void requireInputs(Request request) throws IOException {
         for (Path path : data) {
             if (!Files.exists(path)) {
                 throw new NoSuchFileException(
@@ -223,9 +245,13 @@ public final class FinetuneCommand implements Callable<Integer> {
         if (Path.of(request.model()).isAbsolute()) {
             ModelFolder.open(StepName.folderOf(model)).close();
         }
+    }
+
+    private static void plan(OutputFolder folder, Request request, Planner planner)
+            throws IOException, InterruptedException {
         folder.begin(request);
         try {
-            new Planner(spec, request, folder, local, training.overrides()).plan();
+            planner.plan();
         } finally {
             if (!folder.isPlanned()) {
                 folder.discard();
@@ -238,7 +264,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
         HubRecipes.download(spec, recipe);
         RunSpec run = recipe.spec();
-        HeldOutAnswers before = answersBefore(spec, folder, run, request.seconds());
+        HeldOutAnswers before = answersBefore(spec, folder, run, DeviceChoice.forAnswers(run), request.seconds());
         if (!Files.exists(folder.model())) {
             int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
             if (!training.succeeded()) {
@@ -248,7 +274,11 @@ public final class FinetuneCommand implements Callable<Integer> {
             run(
                     "export",
                     new ExportCommand(),
-                    List.of(folder.run().toString(), "--out=" + folder.model(), "--name=" + name));
+                    List.of(
+                            folder.run().toString(),
+                            "--out=" + folder.model(),
+                            "--name=" + name,
+                            "--dtype=" + (new OutputSize(run).exportsBf16() ? "bfloat16" : "float32")));
         }
         List<ExampleSplit.Question> questions = questions(folder, run);
         HeldOutAnswers after = before.after(folder.model(), run, questions);
@@ -257,7 +287,8 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     /** The starting model's answers, which are generated once. */
-    static HeldOutAnswers answersBefore(CommandSpec command, OutputFolder folder, RunSpec run, double budget)
+    static HeldOutAnswers answersBefore(
+            CommandSpec command, OutputFolder folder, RunSpec run, ModelDevice device, double budget)
             throws IOException, InterruptedException {
         if (Files.exists(folder.before())) {
             return JSON.readValue(folder.before().toFile(), HeldOutAnswers.class);
@@ -265,6 +296,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         HeldOutAnswers before = HeldOutAnswers.before(
                 StepArguments.local(command, Path.of(run.model().init())),
                 run,
+                device,
                 questions(folder, run),
                 FinetuneRule.MEASURING * budget);
         OutputFolder.publish(folder.before(), JSON.writeValueAsString(before));
@@ -285,6 +317,10 @@ public final class FinetuneCommand implements Callable<Integer> {
         text.println();
         text.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
+        if (run.train().device() == TrainSpec.Device.CUDA) {
+            text.println("To use it on the GPU, add --device cuda --precision "
+                    + run.train().precision().key() + " to steel chat, generate, serve or eval.");
+        }
         text.flush();
         if (result.isWorse()) {
             spec.commandLine()

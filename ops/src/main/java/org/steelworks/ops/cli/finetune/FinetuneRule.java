@@ -5,6 +5,7 @@ import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunKind;
 
@@ -36,6 +37,9 @@ record FinetuneRule(Model model, Data data, Method method) {
     private static final int PACKED_TOKENS = 512;
 
     private static final int MICRO_BATCH_TOKENS = 1024;
+
+    /** A GPU waits for the launches of its kernels unless micro-batches are large. */
+    private static final int GPU_MICRO_BATCH_TOKENS = 8192;
 
     /** Examples up to this length are never left out as outliers. */
     private static final int ALWAYS_KEPT = 256;
@@ -87,9 +91,11 @@ record FinetuneRule(Model model, Data data, Method method) {
     interface Machine {
         double stepSeconds(Shape shape);
 
-        long neededBytes(Shape shape);
+        /** Empty if the shape fits into memory. */
+        Optional<Shortage> shortage(Shape shape);
 
-        long memoryBytes();
+        /** GPUs that could share a step; 0 on CPUs. */
+        int gpus();
     }
 
     /** @param reasons for the user, one line each */
@@ -120,7 +126,7 @@ record FinetuneRule(Model model, Data data, Method method) {
         double step = machine.stepSeconds(shape);
         if (step > seconds) {
             throw new IllegalArgumentException(format(
-                    "one step takes about %.1f s on this machine, which does not fit into the time: give --minutes %d or"
+                    "one step takes about %.1f s, which does not fit into the time: give --minutes %d or"
                             + " more, or use a smaller model",
                     step, (long) Math.ceil((10 * step + overhead) / 60)));
         }
@@ -235,24 +241,44 @@ record FinetuneRule(Model model, Data data, Method method) {
     }
 
     private Shape fitted(Machine machine, boolean lora, int batch) {
-        return Stream.of(
-                        shape(lora, batch, MICRO_BATCH_TOKENS, false),
-                        shape(lora, batch, 1, false),
-                        shape(lora, batch, 1, true),
-                        smallest(lora))
+        Shape lean = shape(lora, batch, 1, false);
+        Stream<Shape> fast = machine.gpus() == 0
+                ? Stream.of(shape(lora, batch, MICRO_BATCH_TOKENS, false), lean)
+                : gpuShapes(lean, machine.gpus());
+        return Stream.concat(fast, Stream.of(shape(lora, batch, 1, true), smallest(lora)))
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(format(
-                        "%s of this model needs %.1f GiB of memory, and this machine has %.1f GiB: use %sa smaller"
-                                + " model or shorter examples",
-                        lora ? "LoRA training" : "full training",
-                        machine.neededBytes(smallest(lora)) / 0x1p30,
-                        machine.memoryBytes() / 0x1p30,
-                        lora || !model.dense() ? "" : "--lora, ")));
+                .orElseThrow(() -> refusal(machine, lora, false));
+    }
+
+    /** From the largest micro-batch that leaves work for all GPUs, down to one row. */
+    private static Stream<Shape> gpuShapes(Shape lean, int gpus) {
+        int most = Math.min(lean.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / lean.length());
+        return Stream.iterate(Integer.highestOneBit(Math.max(1, most)), rows -> rows > 0, rows -> rows / 2)
+                .map(rows -> new Shape(lean.lora(), lean.length(), lean.rows(), rows, lean.packed(), false));
+    }
+
+    /** Refuses a model that does not fit however short the examples are. Call it on a rule with minimal data. */
+    void requireMemory(Machine machine) {
+        boolean lora = method(machine).lora();
+        if (!fits(machine, smallest(lora))) {
+            throw refusal(machine, lora, true);
+        }
+    }
+
+    private IllegalArgumentException refusal(Machine machine, boolean lora, boolean anyLength) {
+        Shortage shortage = machine.shortage(smallest(lora)).orElseThrow();
+        return new IllegalArgumentException(format(
+                "%s of this model needs %s: use %sa smaller model%s%s",
+                lora ? "LoRA training" : "full training",
+                (anyLength ? "at least " : "") + shortage.sizes(),
+                !lora && model.dense() && fits(machine, smallest(true)) ? "--lora or " : "",
+                anyLength ? "" : " or shorter examples",
+                shortage.otherwise()));
     }
 
     private static boolean fits(Machine machine, Shape shape) {
-        return machine.neededBytes(shape) <= machine.memoryBytes();
+        return machine.shortage(shape).isEmpty();
     }
 
     /** Per step. On average, half an example's room stays empty in a packed row. */
@@ -285,9 +311,9 @@ record FinetuneRule(Model model, Data data, Method method) {
                 shape.recomputes() ? ", with activation checkpointing to fit into memory" : ""));
         lines.add(format("Rate:   %.1e, for this method and a model of width %,d", rate(shape.lora()), model.width()));
         lines.add(format(
-                "Steps:  %,d of about %.1f s, or %.2f epochs; %s",
+                "Steps:  %,d of about %s s, or %.2f epochs; %s",
                 steps,
-                step,
+                format(step < 0.1 ? "%.2f" : "%.1f", step),
                 epochs,
                 endsEarly
                         ? "the run ends early, because more would memorize the data"

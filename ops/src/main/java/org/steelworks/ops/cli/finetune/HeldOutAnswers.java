@@ -25,6 +25,7 @@ import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.WritingListener;
+import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 
@@ -56,10 +57,11 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     record Answer(int question, String text, int tokens, double probability) {}
 
     /** The starting model answers as many questions as fit into the time. */
-    static HeldOutAnswers before(Path path, RunSpec run, List<ExampleSplit.Question> questions, double seconds)
+    static HeldOutAnswers before(
+            Path path, RunSpec run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
-        try (LanguageModel model = load(path, run)) {
+        try (LanguageModel model = load(path, run, device)) {
             if (kind.tunes() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
                 model.usePlainFormat();
             }
@@ -88,7 +90,7 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /** Another model answers the same questions. */
     HeldOutAnswers after(Path path, RunSpec run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
-        try (LanguageModel model = load(path, run)) {
+        try (LanguageModel model = load(path, run, DeviceChoice.forAnswers(run))) {
             List<Integer> asked = answers.stream().map(Answer::question).toList();
             return new HeldOutAnswers(
                     scored,
@@ -120,11 +122,9 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                 .orElse(0);
     }
 
-    private static LanguageModel load(Path path, RunSpec run) throws IOException {
+    private static LanguageModel load(Path path, RunSpec run, ModelDevice device) throws IOException {
         Thinking thinking = run.kind().tunes() ? run.examples().thinking() : Thinking.AUTO;
-        return LanguageModel.load(
-                new ModelChoice(path, null, null, thinking),
-                ModelDevice.cpu(run.cluster().threadsPerWorker()));
+        return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }
 
     private static boolean fits(LanguageModel model, RunKind kind, ExampleSplit.Question question) throws IOException {
@@ -159,7 +159,8 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         Generator.Request request = new Generator.Request(reasoningTokens + maxTokens, Sampling.GREEDY, stops, 0, -1);
         List<Answer> answers = new ArrayList<>();
         long startNs = 0;
-        try (SharedGenerator generator = model.share(new SharedGenerator.Limits(BATCH, BATCH, Long.MAX_VALUE, 0))) {
+        try (SharedGenerator generator =
+                model.share(new SharedGenerator.Limits(BATCH, BATCH, model.cacheRoom(BATCH), 0))) {
             while (answers.size() < asked.size()
                     && (answers.isEmpty()
                             || (System.nanoTime() - startNs) / 1e9 * growth(answers, expected) < seconds)) {

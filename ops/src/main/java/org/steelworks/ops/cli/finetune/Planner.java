@@ -5,6 +5,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -20,23 +21,27 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.kernel.DeviceFacts;
-import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.OverheadPlan;
+import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.jobs.files.StartingModel;
 import org.steelworks.ops.jobs.finetune.UntrainedEnd;
 import org.steelworks.ops.jobs.finetune.Workload;
@@ -56,8 +61,8 @@ final class Planner implements FinetuneRule.Machine {
 
     private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
 
-    /** The command's own process, with its node. */
-    private static final long OWN_BYTES = 1L << 30;
+    /** The length of completions if the starting model is too large to try on this machine. */
+    private static final int ASSUMED_NEW_TOKENS = 256;
 
     /** The probe leaves out the time that a worker waits for the node, and its few layers stay in the CPU's cache. */
     private static final double OPTIMISM = 1.15;
@@ -71,11 +76,13 @@ final class Planner implements FinetuneRule.Machine {
     private final Request request;
     private final OutputFolder folder;
     private final boolean local;
+    private final boolean deviceAsked;
     private final List<String> settings;
     private final Consumer<String> say;
     private final long startNs = System.nanoTime();
     private final Map<FinetuneRule.Shape, Double> paces = new HashMap<>();
     private RecipeDraft draft = new RecipeDraft();
+    private Hardware hardware;
     private RunKind kind;
     private int layers;
 
@@ -83,14 +90,22 @@ final class Planner implements FinetuneRule.Machine {
     private List<String> probed = List.of();
 
     /**
-     * @param local false if a cluster will train
+     * @param deviceAsked whether the user named the device
      * @param workerSettings the keys that {@code --workers} and {@code --threads} stand for
      */
-    Planner(CommandSpec command, Request request, OutputFolder folder, boolean local, List<String> workerSettings) {
+    Planner(
+            CommandSpec command,
+            Request request,
+            OutputFolder folder,
+            Hardware hardware,
+            boolean deviceAsked,
+            List<String> workerSettings) {
         this.command = command;
         this.request = request;
         this.folder = folder;
-        this.local = local;
+        this.hardware = hardware;
+        this.local = hardware.local();
+        this.deviceAsked = deviceAsked;
         this.settings = Stream.concat(request.settings().stream(), workerSettings.stream())
                 .toList();
         this.say = command.commandLine().getErr()::println;
@@ -107,17 +122,23 @@ final class Planner implements FinetuneRule.Machine {
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
         FinetuneRule.Choice choice = rule.choose(this, request.seconds(), starting + elapsed());
         Recipe first = read(shaped(choice.shape()));
+        requireDisk(first.spec());
         HubRecipes.download(command, first);
         if (local) {
             // Bad input is refused by now. The exported model will need about as long for its answers.
             double began = elapsed();
             Invocation.of(command).note("Answering held-out questions with the starting model");
-            FinetuneCommand.answersBefore(command, folder, first.spec(), request.seconds());
+            FinetuneCommand.answersBefore(
+                    command, folder, first.spec(), DeviceChoice.forAnswers(first.spec()), request.seconds());
             choice = rule.choose(this, request.seconds(), starting + 2 * elapsed() - began);
         }
+        requireDisk(read(shaped(choice.shape())).spec());
+        describeGpus(choice.shape());
         choice.reasons().forEach(say);
         if (!local) {
-            say.accept("The steps fit the speed of this machine; the cluster may be faster or slower.");
+            say.accept("The steps fit "
+                    + (hardware.hasGpus() ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
+                    + "; the cluster may be faster or slower.");
         }
         if (!request.settings().isEmpty()) {
             say.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
@@ -143,6 +164,24 @@ final class Planner implements FinetuneRule.Machine {
                 "# Written by steel finetune. Paths are relative to this file. To train with changes:\n"
                         + "#   steel train recipe.yaml --dir another-run\n"
                         + chosen.withAll(settings).yaml());
+    }
+
+    private void requireDisk(RunSpec run) throws IOException {
+        FileStore disk = Files.getFileStore(folder.dir());
+        // some network file systems report no size
+        if (local && disk.getTotalSpace() > 0) {
+            new OutputSize(run).require(disk.getUsableSpace());
+        }
+    }
+
+    private void describeGpus(FinetuneRule.Shape shape) {
+        if (hardware.hasGpus()) {
+            RunSpec run = read(shaped(shape)).spec();
+            int used = workers(run);
+            say.accept(DeviceChoice.describe(
+                            used, hardware.gpus().get(0), run.train().precision())
+                    + (used < gpus() ? "; the batch or the memory is too small for all " + gpus() : ""));
+        }
     }
 
     private double elapsed() {
@@ -184,6 +223,7 @@ final class Planner implements FinetuneRule.Machine {
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
         ModelSpec model =
                 read(draft.with("data.sequence_length", 1)).spec().model().spec();
+        chooseDevice(model);
         ShardIndex index = split.pack(files, model.maxPositions());
         draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
         say.accept(String.format(
@@ -217,6 +257,9 @@ final class Planner implements FinetuneRule.Machine {
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.spec().examples().template());
         Lengths lengths = Lengths.of(recipe.spec());
+        ModelSpec model = recipe.spec().model().spec();
+        chooseDevice(model);
+        requireMemory(model);
         HubRecipes.download(command, recipe);
         Optional<UntrainedEnd> untrained = UntrainedEnd.of(recipe.spec());
         if (untrained.isPresent() && untrained.get().plainWorks() && mayUsePlain(recipe)) {
@@ -230,7 +273,6 @@ final class Planner implements FinetuneRule.Machine {
         if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             lengths = withEmptySystem(lengths);
         }
-        ModelSpec model = recipe.spec().model().spec();
         boolean knowsMarkers = untrained.isEmpty()
                 && (recipe.spec().examples().template().equals(ExamplesSpec.PLAIN)
                         || StartingModel.of(recipe.spec().model()).template().isPresent());
@@ -320,7 +362,19 @@ final class Planner implements FinetuneRule.Machine {
     private void chooseSampling(int promptTokens, Lengths prompts) throws IOException, InterruptedException {
         RunSpec run = read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .spec();
-        HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, request.seconds());
+        int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
+        long weightBytes =
+                Float.BYTES * ParameterTable.of(run.model().spec().base()).elements();
+        if (!local && weightBytes > MachineFacts.read().memoryBytes() / 2) {
+            int assumed = Math.min(room, ASSUMED_NEW_TOKENS);
+            say.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
+            draft = draft.with("grpo.temperature", 1.0).with("grpo.new_tokens", assumed);
+            return;
+        }
+        ModelDevice device = local
+                ? DeviceChoice.forAnswers(run)
+                : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
+        HeldOutAnswers before = FinetuneCommand.answersBefore(command, folder, run, device, request.seconds());
         double temperature = FinetuneRule.temperature(before.confidence());
         if (temperature > 1) {
             say.accept(String.format(
@@ -332,7 +386,6 @@ final class Planner implements FinetuneRule.Machine {
         IntSummaryStatistics tokens = before.answers().stream()
                 .mapToInt(HeldOutAnswers.Answer::tokens)
                 .summaryStatistics();
-        int room = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         draft = draft.with("grpo.new_tokens", Math.min(room, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
         probed = Stream.concat(
                         probed.stream(),
@@ -340,6 +393,35 @@ final class Planner implements FinetuneRule.Machine {
                                 "grpo.prompt_tokens=" + Math.min(promptTokens, Math.round(prompts.mean())),
                                 "grpo.new_tokens=" + Math.min(room, 1 + Math.round(tokens.getAverage()))))
                 .toList();
+    }
+
+    /** Falls back to the CPU if no GPU kernel supports the model, unless the user asked for a GPU. */
+    private void chooseDevice(ModelSpec model) {
+        if (!hardware.hasGpus()) {
+            return;
+        }
+        Optional<String> refusal = gpuRefusal(model, TrainSpec.Precision.FP32);
+        if (refusal.isPresent() && !deviceAsked) {
+            say.accept("Device: the CPU, because attention on a GPU does not support this model's head size of "
+                    + model.attention().headSize());
+            hardware = hardware.withoutGpus();
+        }
+    }
+
+    private Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {
+        return CudaSupportRule.refusal(
+                model.attention().headSize(), precision, hardware.gpus().get(0).capability());
+    }
+
+    /** Refuses a model that cannot fit the GPU, before its weights are downloaded. */
+    private void requireMemory(ModelSpec model) {
+        if (!hardware.hasGpus()) {
+            return;
+        }
+        RecipeDraft before = draft;
+        draft = kind == RunKind.GRPO ? draft.with("grpo.new_tokens", 1) : draft;
+        rule(model, true, new FinetuneRule.Data(kind, 1, List.of(1), 1)).requireMemory(this);
+        draft = before;
     }
 
     private FinetuneRule rule(ModelSpec model, boolean knowsMarkers, FinetuneRule.Data data) {
@@ -350,19 +432,34 @@ final class Planner implements FinetuneRule.Machine {
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
                 knowsMarkers);
-        // a toy model's products are too small to gain from threads or bf16
-        boolean mixed = !size.isToy() && DeviceFacts.multipliesBfloat16(Placement.HOST);
+        // a toy model's products are too small to gain from threads, or from a CPU's bf16
+        boolean mixed = !size.isToy() && hardware.cpuBf16();
+        // one worker with all cores holds the model once, and a small batch has no work for a second one
+        int threads = size.isToy() ? 1 : Runtime.getRuntime().availableProcessors();
+        if (hardware.hasGpus()) {
+            draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
+            mixed = gpuRefusal(model, TrainSpec.Precision.BF16_MIXED).isEmpty();
+            threads = Math.max(1, Math.min(ClusterSpec.CUDA_THREADS, threads / gpus()));
+        }
         draft = draft.with("train.precision", mixed ? "bf16-mixed" : "fp32");
         if (local) {
-            // one worker with all cores holds the model once, and a small batch has no work for a second one
-            draft = draft.with(
-                    "cluster.threads_per_worker",
-                    size.isToy() ? 1 : Runtime.getRuntime().availableProcessors());
+            draft = draft.with("cluster.threads_per_worker", threads);
         }
         return new FinetuneRule(size, data, request.method());
     }
 
+    /** With as many workers as have work and memory. */
     private RecipeDraft shaped(FinetuneRule.Shape shape) {
+        int microBatches = shape.rows() / shape.microBatch();
+        // a cluster may get more workers later
+        int workers = local ? Math.min(microBatches, Integer.highestOneBit(hardware.workers())) : microBatches;
+        while (workers > 1 && shortageOf(shaped(shape, workers)).isPresent()) {
+            workers /= 2;
+        }
+        return shaped(shape, workers);
+    }
+
+    private RecipeDraft shaped(FinetuneRule.Shape shape, int workers) {
         RecipeDraft shaped = draft;
         if (kind == RunKind.GRPO) {
             shaped = shaped.with("grpo.prompt_tokens", shape.length());
@@ -380,41 +477,63 @@ final class Planner implements FinetuneRule.Machine {
         int microBatches = shape.rows() / shape.microBatch();
         return shaped.with("train.global_batch", shape.rows())
                 .with("train.micro_batch", shape.microBatch())
-                .with("train.accumulate", local ? microBatches : 1)
+                .with("train.accumulate", microBatches / workers)
                 .with("train.recompute_layers", shape.recomputes() ? layers : 0)
-                .with("cluster.workers.max", local ? 1 : microBatches);
+                .with("cluster.workers.max", workers);
     }
 
     @Override
     public double stepSeconds(FinetuneRule.Shape shape) {
         return paces.computeIfAbsent(shape, unknown -> {
             RunSpec run = read(shaped(shape).withAll(probed)).spec();
-            return (kind == RunKind.GRPO ? GRPO_OPTIMISM : OPTIMISM)
-                    * new PaceProbe(run, Workload.of(run))
-                            .plan(Layout.local(1), null)
-                            .stepSeconds();
+            Workload workload = Workload.of(run);
+            int workers = workers(run);
+            if (hardware.hasGpus()) {
+                return local ? measured(run, workload, workers) : AssumedGpuPace.stepSeconds(run, workload, workers);
+            }
+            if (local) {
+                return measured(run, workload, 1);
+            }
+            if (!DeviceFacts.multipliesBfloat16(Placement.HOST)) {
+                // this CPU would emulate the cluster's bf16
+                run = read(shaped(shape).withAll(probed).with("train.precision", "fp32"))
+                        .spec();
+            }
+            double leaves = run.train().leaves();
+            return measured(run, workload, 1) * Math.ceil(leaves / workers) / leaves;
         });
     }
 
-    @Override
-    public long neededBytes(FinetuneRule.Shape shape) {
-        RunSpec run = read(shaped(shape)).spec();
-        MemoryPlan plan = MemoryPlan.of(
-                ParameterTable.of(run.model().spec()),
-                run.train(),
-                1,
-                1,
-                run.data().sequenceLength(),
-                run.objective(),
-                SteelDecoder.headChunkRows(
-                        run.model().spec().vocabSize(), run.train().device()),
-                !DeviceFacts.multipliesBfloat16(Placement.of(run.train().device())));
-        return OWN_BYTES + plan.total();
+    private double measured(RunSpec run, Workload workload, int workers) {
+        return (kind == RunKind.GRPO ? GRPO_OPTIMISM : OPTIMISM)
+                * new PaceProbe(run, workload).plan(Layout.local(workers), null).stepSeconds();
+    }
+
+    private int workers(RunSpec run) {
+        return Math.min(
+                hardware.workers(),
+                Math.min(run.cluster().maxWorkers(), run.train().leaves()));
     }
 
     @Override
-    public long memoryBytes() {
-        return local ? MachineFacts.read().memoryBytes() : Long.MAX_VALUE;
+    public Optional<Shortage> shortage(FinetuneRule.Shape shape) {
+        return shortageOf(shaped(shape));
+    }
+
+    private Optional<Shortage> shortageOf(RecipeDraft keys) {
+        RunSpec run = read(keys).spec();
+        if (hardware.hasGpus()) {
+            // the user's settings may ask for what the card lacks
+            gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(why -> {
+                throw new DeviceMissingException(why);
+            });
+        }
+        return hardware.shortage(run, workers(run));
+    }
+
+    @Override
+    public int gpus() {
+        return hardware.gpus().size();
     }
 
     /** Reads a draft as the recipe of the folder, with the user's settings and with placeholders for required keys. */

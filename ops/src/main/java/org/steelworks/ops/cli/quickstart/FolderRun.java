@@ -26,6 +26,7 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -51,8 +52,8 @@ final class FolderRun {
         this.stages = stages;
     }
 
-    /** The exported model, the hash of its weights, and the text that the untrained model generated. */
-    record Trained(Path model, String sha256, String before) {}
+    /** The exported model, the hash of its weights, the text that the untrained model generated, and the device for both. */
+    record Trained(Path model, String sha256, String before, ModelDevice device) {}
 
     /** The stages of a quickstart; returns the summary file. */
     interface Body {
@@ -120,7 +121,10 @@ final class FolderRun {
         CheckpointFolder checkpoint = checkpoints().open(step);
         String sha256 = CheckpointHash.ofWeights(checkpoint);
         return new Trained(
-                stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())), sha256, before);
+                stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
+                sha256,
+                before,
+                DeviceChoice.forAnswers(recipe.spec()));
     }
 
     CheckpointCatalog checkpoints() throws IOException {
@@ -132,7 +136,7 @@ final class FolderRun {
                 recipe.spec().model().spec(),
                 recipe.spec().train().seed(),
                 dir.resolve("tokenizer"),
-                ModelDevice.cpu(1));
+                DeviceChoice.forAnswers(recipe.spec()));
     }
 
     /** Trains to the end, and returns the last step. An interrupted run is resumed, and its earlier kills are counted. */
@@ -171,7 +175,7 @@ final class FolderRun {
     List<String> samples(Trained trained, List<String> prompts, Sampling sampling) throws Exception {
         return stages.run(
                 Stage.SAMPLE,
-                () -> Stages.samples(LanguageModel.load(trained.model(), null, ModelDevice.cpu(1)), prompts, sampling));
+                () -> Stages.samples(LanguageModel.load(trained.model(), null, trained.device()), prompts, sampling));
     }
 
     /**

@@ -20,7 +20,7 @@ record ModelChoice(Size size, int sequence, int microBatch, long steps, long tex
     /** Any model memorizes a text with fewer tokens within seconds, so it ends after {@link #MOST_PASSES}. */
     static final long TINY_TEXT = 20_000;
 
-    private static final int MOST_MICRO_BATCH = 4;
+    static final int MOST_MICRO_BATCH = 4;
 
     private static final int LEAST_STEPS = 40;
     /** A short run learns more from many small steps than from few large ones. */

@@ -26,8 +26,9 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
      * After the bundled quickstart.
      *
      * @param question that the model answers, maybe empty
+     * @param deviceOption what repeats the choice of the device, with a leading space; may be empty
      */
-    List<String> lines(String question, long seed) {
+    List<String> lines(String question, long seed, String deviceOption) {
         String steel = steel();
         String model = shown(dir.resolve("model"));
         return List.of(
@@ -39,7 +40,7 @@ record NextSteps(Path home, Path present, Path dir, int workers) {
                 "  " + steel + " serve " + model + "     # in a browser",
                 "  " + steel + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
                 "Reproduce the same weights without kills, and verify every checksum:",
-                "  " + steel + " quickstart --workers 1 --kills 0"
+                "  " + steel + " quickstart --workers 1 --kills 0" + deviceOption
                         + (seed == FolderRun.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
                         + shown(dir.resolveSibling(dir.getFileName() + "-calm")),
                 "  " + steel + " checkpoint verify " + shown(dir.resolve("run")),

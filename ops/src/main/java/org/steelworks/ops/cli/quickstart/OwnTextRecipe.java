@@ -61,11 +61,12 @@ final class OwnTextRecipe {
     }
 
     /** Writes {@code config.json} and {@code recipe.yaml}; returns the recipe's path. */
-    static Path write(Path dir, ModelSpec model, ModelChoice choice, int workers, long seed) throws IOException {
+    static Path write(Path dir, ModelSpec model, ModelChoice choice, int workers, long seed, QuickstartDevice device)
+            throws IOException {
         Files.writeString(
                 dir.resolve("config.json"), ModelConfigReader.write(model).toPrettyString() + "\n");
         boolean validates = Files.exists(dir.resolve(HELD_OUT).resolve(ShardIndex.FILE));
-        return Stages.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates));
+        return Stages.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, validates, device));
     }
 
     /** Whether the steps of the folder's recipe may be corrected. Those of an earlier release's cosine schedule may not. */
@@ -121,7 +122,8 @@ final class OwnTextRecipe {
                         PRETRAINED_BATCH));
     }
 
-    private static String text(ModelSpec model, ModelChoice choice, int workers, long seed, boolean validates) {
+    private static String text(
+            ModelSpec model, ModelChoice choice, int workers, long seed, boolean validates, QuickstartDevice device) {
         // wider models want smaller steps
         double rate = 3e-3 * 128 / model.hiddenSize();
         long every = Math.max(10, choice.steps() / VALIDATIONS);
@@ -144,7 +146,7 @@ final class OwnTextRecipe {
                   micro_batch: %d              # %d leaves: up to %d workers have work
                   optimizer: {lr: %.1e, grad_clip: 1.0}
                   schedule: {name: wsd, warmup_steps: %d, decay_steps: %d, min_lr: %.1e}
-                  precision: fp32
+                  %s
                   seed: %d
                   ignore_index: %d             # the tokenizer's padding token
                   validate_every: %d
@@ -163,6 +165,7 @@ final class OwnTextRecipe {
                 Math.max(5, Math.min(100, choice.steps() / 20)),
                 choice.steps(),
                 rate / 10,
+                device.recipeKeys(),
                 seed,
                 model.vocabSize() - 3,
                 validates ? every : 0,

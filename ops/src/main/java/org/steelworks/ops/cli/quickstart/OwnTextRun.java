@@ -58,6 +58,7 @@ public final class OwnTextRun {
     private final Path dir;
     private final Stages stages;
     private final FolderRun run;
+    private QuickstartDevice device = QuickstartDevice.CPU;
     private List<String> skippedOperators = List.of();
 
     /** Does nothing yet. */
@@ -72,6 +73,12 @@ public final class OwnTextRun {
     /** Leaves these operators out of the cleaning recipe. */
     OwnTextRun skipping(List<String> operators) {
         skippedOperators = List.copyOf(operators);
+        return this;
+    }
+
+    /** Sets the device of a new recipe. */
+    OwnTextRun on(QuickstartDevice chosen) {
+        device = chosen;
         return this;
     }
 
@@ -267,22 +274,31 @@ public final class OwnTextRun {
             double left = timeRule(now, finishing, Long.MAX_VALUE).target() - now;
             ModelChoice choice = ModelChoice.of(index.tokens(), left, sequence, size -> pace(index, size));
             ModelSpec model = OwnTextRecipe.model(choice.size(), index.vocabularySize(), sequence);
-            OwnTextRecipe.write(dir, model, choice, spec.workers(), seed);
+            OwnTextRecipe.write(dir, model, choice, spec.workers(), seed, device);
             choice.reasons(ParameterTable.of(model).elements()).forEach(reason -> console.say("  " + reason));
         }
         return FolderRun.read(file);
     }
 
-    private double pace(ShardIndex index, ModelChoice.Size size) {
+    private RunSpec oneStep(Path folder, ShardIndex index, ModelChoice.Size size, int microBatch) throws IOException {
         int sequence = index.blockLength() - 1;
         ModelSpec model = OwnTextRecipe.model(size, index.vocabularySize(), sequence);
+        ModelChoice choice = new ModelChoice(size, sequence, microBatch, 1, index.tokens());
+        return FolderRun.read(
+                        OwnTextRecipe.write(folder, model, choice, spec.workers(), FolderRun.DEFAULT_SEED, device))
+                .spec();
+    }
+
+    /** Tokens per second; 0 for a size that does not fit the GPU. */
+    private double pace(ShardIndex index, ModelChoice.Size size) {
         try {
             // aside: whoever is interrupted here must not go on with a recipe of one step
             Path aside = Files.createDirectories(dir.resolve("node/pace"));
-            ModelChoice oneStep = new ModelChoice(size, sequence, 1, 1, index.tokens());
-            RunSpec probe = FolderRun.read(
-                            OwnTextRecipe.write(aside, model, oneStep, spec.workers(), FolderRun.DEFAULT_SEED))
-                    .spec();
+            if (!size.equals(ModelChoice.SIZES.get(0))
+                    && !device.fits(oneStep(aside, index, size, ModelChoice.MOST_MICRO_BATCH))) {
+                return 0;
+            }
+            RunSpec probe = oneStep(aside, index, size, 1);
             return new PaceProbe(probe, Workload.full(probe))
                             .plan(Layout.local(spec.workers()), null)
                             .tokensPerSecond()

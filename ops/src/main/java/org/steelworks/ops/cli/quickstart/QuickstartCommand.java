@@ -1,19 +1,24 @@
 package org.steelworks.ops.cli.quickstart;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.data.clean.flow.DroppedText;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.data.TextOptions;
+import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.jobs.machine.CudaDevices;
 import org.steelworks.ops.node.wiring.EndSignals;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,6 +56,9 @@ public final class QuickstartCommand implements Callable<Integer> {
     @Mixin
     private TextOptions texts;
 
+    @Mixin
+    private DeviceChoice device;
+
     @Option(
             names = DroppedText.OPTION,
             split = ",",
@@ -67,7 +75,7 @@ public final class QuickstartCommand implements Callable<Integer> {
     @Option(
             names = "--workers",
             paramLabel = "N",
-            description = "Number of worker processes (default: 2; with --in, one per CPU core, at most 8).")
+            description = "Number of worker processes (default: 2; with --in, one per GPU or CPU core, at most 8).")
     private Integer workers;
 
     @Option(
@@ -113,16 +121,13 @@ public final class QuickstartCommand implements Callable<Integer> {
         if (minutes != null) {
             throw new IllegalArgumentException("--minutes requires --in: the bundled quickstart has a fixed length");
         }
-        new QuickstartRun(
-                        new QuickstartSpec(
-                                dir == null ? Path.of("quickstart") : dir,
-                                workers == null ? 2 : workers,
-                                kills == null ? 1 : kills,
-                                resume,
-                                port,
-                                seed),
-                        console)
-                .run();
+        Path folder = dir == null ? Path.of("quickstart") : dir;
+        List<GpuBudget> gpus = gpus(folder);
+        // a second worker would get the second card, which may be of another kind
+        int usual = gpus.size() == 1 && CudaDevices.here().names().size() > 1 ? 1 : 2;
+        QuickstartSpec run = new QuickstartSpec(
+                folder, workers == null ? usual : workers, kills == null ? 1 : kills, resume, port, seed);
+        new QuickstartRun(run, console).on(share(gpus, run.workers(), console)).run();
     }
 
     private void own(QuickstartConsole console) throws Exception {
@@ -136,20 +141,38 @@ public final class QuickstartCommand implements Callable<Integer> {
                         path + ": there is no such file or folder; check the path given with --in");
             }
         }
-        int cores = Runtime.getRuntime().availableProcessors();
-        new OwnTextRun(
-                        new OwnTextSpec(
-                                in,
-                                texts.read(),
-                                dir == null ? Path.of("my-model") : dir,
-                                OwnTextSpec.minutes(minutes == null ? USUAL_MINUTES : minutes),
-                                workers == null ? Math.min(8, cores) : workers,
-                                resume,
-                                port,
-                                seed),
-                        console)
+        Path folder = dir == null ? Path.of("my-model") : dir;
+        List<GpuBudget> gpus = gpus(folder);
+        int processors = gpus.isEmpty() ? Runtime.getRuntime().availableProcessors() : gpus.size();
+        OwnTextSpec run = new OwnTextSpec(
+                in,
+                texts.read(),
+                folder,
+                OwnTextSpec.minutes(minutes == null ? USUAL_MINUTES : minutes),
+                workers == null ? Math.min(8, processors) : workers,
+                resume,
+                port,
+                seed);
+        new OwnTextRun(run, console)
+                .on(share(gpus, run.workers(), console))
                 .skipping(skippedOperators)
                 .run();
+    }
+
+    /** A folder with a recipe keeps its device. */
+    private List<GpuBudget> gpus(Path folder) throws IOException {
+        Path recipe = folder.resolve("recipe.yaml");
+        return DeviceChoice.gpus(
+                Files.exists(recipe) ? Optional.of(device.requireSame(recipe, "--dir")) : device.asked(),
+                spec.commandLine().getErr()::println);
+    }
+
+    private static QuickstartDevice share(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
+        QuickstartDevice chosen = QuickstartDevice.of(gpus, workers);
+        if (!gpus.isEmpty()) {
+            console.say(DeviceChoice.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
+        }
+        return chosen;
     }
 
     private static final class Screen implements QuickstartConsole {

@@ -47,7 +47,8 @@ final class QuickstartRecipe {
      * The recipe of a quickstart's folder, which also says with which model an earlier build began there; a new one where
      * there is none. Its paths are relative to it, so that the folder can be moved.
      */
-    static Path inFolder(Path dir, ShardIndex index, int workers, long steps, long seed) throws IOException {
+    static Path inFolder(Path dir, ShardIndex index, int workers, long steps, long seed, QuickstartDevice device)
+            throws IOException {
         Path recipe = dir.resolve("recipe.yaml");
         String text;
         if (Files.exists(recipe)) {
@@ -56,7 +57,7 @@ final class QuickstartRecipe {
             Files.writeString(
                     dir.resolve("config.json"),
                     ModelConfigReader.write(model(index.vocabularySize())).toPrettyString() + "\n");
-            text = text(index, workers, steps, seed);
+            text = text(index, workers, steps, seed, device);
         }
         return Stages.replace(recipe, text);
     }
@@ -72,7 +73,7 @@ final class QuickstartRecipe {
         return "workers: {min: %d, max: %d}".formatted(workers, workers);
     }
 
-    private static String text(ShardIndex index, int workers, long steps, long seed) {
+    private static String text(ShardIndex index, int workers, long steps, long seed, QuickstartDevice device) {
         return """
                 kind: pretrain
                 model:
@@ -87,7 +88,7 @@ final class QuickstartRecipe {
                   micro_batch: %d
                   optimizer: {name: adamw, lr: 3.0e-3, betas: [0.9, 0.95], eps: 1.0e-8, weight_decay: 0.05, grad_clip: 1.0}
                   schedule: {name: cosine, warmup_steps: 40, min_lr: 3.0e-4}
-                  precision: fp32
+                  %s
                   seed: %d
                   ignore_index: %d
                 checkpoint: {every_steps: 200, keep: 2}
@@ -98,6 +99,7 @@ final class QuickstartRecipe {
                         steps,
                         BATCH,
                         BATCH / LEAVES,
+                        device.recipeKeys(),
                         seed,
                         index.vocabularySize() - 3,
                         workers(workers),

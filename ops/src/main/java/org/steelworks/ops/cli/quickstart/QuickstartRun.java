@@ -29,6 +29,7 @@ import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.jobs.corpus.QuickstartCorpus;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -52,6 +53,7 @@ public final class QuickstartRun {
     private final Path dir;
     private final Stages stages;
     private final FolderRun run;
+    private QuickstartDevice device = QuickstartDevice.CPU;
 
     /** Does nothing yet. */
     public QuickstartRun(QuickstartSpec spec, QuickstartConsole console) {
@@ -60,6 +62,12 @@ public final class QuickstartRun {
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
         this.run = new FolderRun(dir, spec.workers(), console, stages);
+    }
+
+    /** Sets the device of a new recipe. */
+    QuickstartRun on(QuickstartDevice chosen) {
+        device = chosen;
+        return this;
     }
 
     /** Runs all stages; returns the file with the summary. */
@@ -76,17 +84,19 @@ public final class QuickstartRun {
                 + cleaned.total().quarantined() + " bad records in quarantine");
         ShardIndex index = stages.run(Stage.PACK, this::pack);
         console.say(String.format(Locale.ROOT, "  %,d tokens", index.tokens()));
-        Recipe recipe = FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps(), seed));
+        Recipe recipe =
+                FolderRun.read(QuickstartRecipe.inFolder(dir, index, spec.workers(), spec.steps(), seed, device));
         ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
         FolderRun.Trained trained =
                 run.trainAndExport(recipe, PROMPT, Sampling.GREEDY, card, () -> run.train(node, recipe, spec.kills()));
         Path model = trained.model();
-        ScoreReport scores = stages.run(Stage.EVALUATE, () -> evaluate(model, dir.resolve("corpus/exam")));
+        ScoreReport scores =
+                stages.run(Stage.EVALUATE, () -> evaluate(model, trained.device(), dir.resolve("corpus/exam")));
         List<String> samples = run.samples(trained, List.of(PROMPT), Sampling.GREEDY);
         Interview interview = stages.run(
                 Stage.ASK,
                 () -> Interview.of(
-                        LanguageModel.load(model, null, ModelDevice.cpu(1)),
+                        LanguageModel.load(model, null, trained.device()),
                         QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
         ObjectNode summary = run.summary(cleaned, index, recipe, trained.sha256());
         RunRecord record = RunRecord.read(dir.resolve("run"));
@@ -119,7 +129,8 @@ public final class QuickstartRun {
         NextSteps.of(dir, spec.workers())
                 .lines(
                         summary.path("questions").path("known").asText(),
-                        recipe.spec().train().seed())
+                        recipe.spec().train().seed(),
+                        trained.device().isGpu() || !GpuSetup.here().ready() ? "" : " --device cpu")
                 .forEach(console::say);
         return file;
     }
@@ -173,10 +184,19 @@ public final class QuickstartRun {
         return stages.pack(inputs, "shards", QuickstartRecipe.SEQUENCE + 1);
     }
 
-    private ScoreReport evaluate(Path model, Path exam) throws IOException {
+    private ScoreReport evaluate(Path model, ModelDevice on, Path exam) throws IOException {
         // the corpus has a few subjects of the exam
-        EvalSpec eval = EvalSpec.of(model, List.of(EvalTask.CMMLU), exam, dir.resolve("eval"))
-                .withAsking(new PromptOptions(false, false, true));
+        EvalSpec eval = new EvalSpec(
+                model,
+                null,
+                List.of(EvalTask.CMMLU),
+                exam,
+                dir.resolve("eval"),
+                EvalSpec.ALL,
+                0,
+                null,
+                on,
+                new PromptOptions(false, false, true));
         return EvalRun.run(
                 eval,
                 (task, done, total) -> console.progress(

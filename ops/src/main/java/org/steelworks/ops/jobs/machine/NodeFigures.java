@@ -15,6 +15,7 @@ import org.steelworks.ops.jobs.health.StatusMessage;
  * @param memoryFree bytes that programs can still have
  * @param disks what the node and its runs write to
  * @param devices accelerators, none on most machines
+ * @param processors what its workers can compute with
  * @param version of its program; null where that is too old to say
  * @param build of its program: equal where the code is; null where that is too old to say
  * @param heardMs time of the reader's own clock when it heard of this; 0 as long as nobody has
@@ -29,6 +30,7 @@ public record NodeFigures(
         long memoryFree,
         List<Disk> disks,
         List<Device> devices,
+        Processors processors,
         String version,
         String build,
         long heardMs)
@@ -41,7 +43,19 @@ public record NodeFigures(
     /** The same, heard now. */
     public NodeFigures heard(long nowMs) {
         return new NodeFigures(
-                node, atMs, controlNodes, cores, busy, memoryTotal, memoryFree, disks, devices, version, build, nowMs);
+                node,
+                atMs,
+                controlNodes,
+                cores,
+                busy,
+                memoryTotal,
+                memoryFree,
+                disks,
+                devices,
+                processors,
+                version,
+                build,
+                nowMs);
     }
 
     /** How far the node's clock is ahead of that of whoever heard of it, a moment too little; negative: behind. */

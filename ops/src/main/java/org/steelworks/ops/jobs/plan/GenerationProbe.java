@@ -6,6 +6,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
@@ -21,6 +22,7 @@ import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.PacePlan.Shape;
 import org.steelworks.gpu.plan.RolloutRule;
+import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
@@ -53,8 +55,9 @@ final class GenerationProbe {
 
     /** Seconds for all answers to one prompt where none ends early; takes a few seconds itself. */
     static double measure(RunSpec run, Shape shape) {
-        try (DeviceThread device =
-                DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
+        try (DeviceThread device = DeviceThread.start(
+                Placement.of(run.train().device()),
+                new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
             return device.call("measure writing", () -> {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
@@ -74,33 +77,39 @@ final class GenerationProbe {
     /** Of one more token of each answer, half way through an answer. */
     private static double token(KernelLibrary library, RunSpec run, int layers, int vocab) throws IOException {
         ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
-        FlatVectors initial = FlatVectors.initial(table, SEED);
+        boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
+        FlatVectors initial =
+                cuda ? TrainingRate.weights(table, run.train().precision()) : FlatVectors.initial(table, SEED);
+        // a GPU answers all prompts of a micro-batch at once
+        int prompts = cuda ? run.train().microBatch() : 1;
         if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
             PackedWeights packed = new PackedWeights(table, false);
             packed.fill(PackedWeights.Source.of(initial));
             packed.awaitVectorKernels();
             try (VectorModel model = new VectorModel(packed, library.threads())) {
-                return token(new VectorDecoder(model, 0), run.objective().grpo());
+                return token(new VectorDecoder(model, 0), run.objective().grpo(), prompts);
             }
         }
         try (SteelDecoder decoder = new SteelDecoder(library, table, run.train().precision());
                 DeviceVectors weights = decoder.bind(initial)) {
-            return token(new TorchDecoder(decoder, weights, 0), run.objective().grpo());
+            return token(new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
         }
     }
 
-    private static double token(Decoder<?> decoder, ObjectiveSpec.Grpo grpo) {
+    private static double token(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int prompts) {
         int most = Math.min(LONGEST, decoder.spec().maxPositions() - MANY);
         int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, most))];
-        write(decoder, grpo, prompt, MANY);
-        return Math.max(0, write(decoder, grpo, prompt, MANY) - write(decoder, grpo, prompt, FEW)) / (MANY - FEW);
+        int rows = prompts * grpo.completions();
+        write(decoder, grpo, prompt, rows, MANY);
+        double more = write(decoder, grpo, prompt, rows, MANY) - write(decoder, grpo, prompt, rows, FEW);
+        return Math.max(0, more) / (MANY - FEW) / prompts;
     }
 
-    private static double write(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int tokens) {
+    private static double write(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
         long beganNs = System.nanoTime();
-        try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, grpo.completions())) {
+        try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, rows)) {
             Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
-            for (int answer = 0; answer < grpo.completions(); answer++) {
+            for (int answer = 0; answer < rows; answer++) {
                 generator.begin(prompt, new Generator.Request(tokens, sampling, Set.of()), NOBODY, () -> false);
             }
             while (generator.open() > 0) {

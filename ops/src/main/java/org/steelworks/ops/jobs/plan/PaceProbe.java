@@ -24,12 +24,12 @@ import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.PacePlan;
 import org.steelworks.gpu.plan.PacePlan.Shape;
 import org.steelworks.gpu.plan.PacePlan.Times;
+import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.jobs.finetune.Workload;
 import org.steelworks.ops.jobs.machine.CudaDevices;
-import org.steelworks.ops.jobs.verify.RunStateSource;
 
 /** Trains models of a run's shape but of few layers for a few steps, on random tokens, to see how fast this machine is. */
 public final class PaceProbe {
@@ -79,7 +79,9 @@ public final class PaceProbe {
         List<DeviceThread> devices = new ArrayList<>();
         try {
             while (devices.size() < copies) {
-                devices.add(DeviceThread.start(new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
+                devices.add(DeviceThread.start(
+                        Placement.of(run.train().device()),
+                        new DeviceSettings(run.cluster().threadsPerWorker(), 1)));
             }
             List<CompletableFuture<Times>> others = devices.stream()
                     .skip(1)
@@ -130,7 +132,8 @@ public final class PaceProbe {
         SplittableRandom random = new SplittableRandom(SEED);
         int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, vocab)
                 .toArray();
-        try (RunDevice device = RunDevice.open(library, setup, new RunStateSource(setup), BufferSource.PRIVATE, null)) {
+        RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
+        try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {
             TrainStep step = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             step.load(Base.initial());

@@ -103,6 +103,11 @@ final class StatusJson {
                 .put("version", figures.version())
                 .put("build", figures.build())
                 .put("clock_ahead_seconds", figures.clockAheadMs() / 1000.0);
+        node.putObject("processors")
+                .put("cpu_bf16", figures.processors().cpuBf16())
+                .put("gpus", figures.processors().gpus())
+                .put("gpu_capability", figures.processors().gpuCapability())
+                .put("gpu_memory_bytes", figures.processors().gpuMemory());
         ArrayNode disks = node.putArray("disks");
         figures.disks().forEach(disk -> disks.addObject()
                 .put("path", disk.path())

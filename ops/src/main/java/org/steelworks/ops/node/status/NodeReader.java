@@ -27,6 +27,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.jobs.machine.MachineText;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.jobs.machine.SystemMemory;
 import org.steelworks.ops.jobs.version.ProductVersion;
 
@@ -59,6 +60,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
     private final Clock clock;
     private final Consumer<NodeFigures> told;
     private final Map<String, Path> runs = new HashMap<>();
+    private final Processors processors = Processors.read();
     private MachineText.Ticks ticks;
 
     private NodeReader(
@@ -136,6 +138,7 @@ public final class NodeReader extends AbstractBehavior<NodeReader.Command> {
                 memory.available(),
                 disks(dir, runs.values()),
                 Files.exists(DEVICE) ? devices() : List.of(),
+                processors,
                 program.product(),
                 program.build(),
                 0);

@@ -38,6 +38,16 @@ class FinetuneCommandTest {
     }
 
     @Test
+    void shouldRefuseADeviceThatIsUnknownOrContradicted(@TempDir Path dir) {
+        assertThat(CliRun.of("finetune", dir, "--data", dir, "--out", dir, "--device=gpu")
+                        .err())
+                .contains("give cpu or cuda");
+        assertThat(CliRun.of("finetune", dir, "--data", dir, "--out", dir, "--device=cpu", "--set=train.device=cuda")
+                        .err())
+                .contains("give one of them");
+    }
+
+    @Test
     void shouldRefuseFewerThanTenExamples() throws IOException {
         assertRefused(finetune(9, "Say #,#"), "the data has 9 examples");
     }

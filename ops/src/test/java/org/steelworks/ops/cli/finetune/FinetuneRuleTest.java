@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,8 +25,13 @@ class FinetuneRuleTest {
         }
 
         @Override
-        public long neededBytes(FinetuneRule.Shape shape) {
-            return (shape.lora() ? 2 : 8) * GIB;
+        public Optional<Shortage> shortage(FinetuneRule.Shape shape) {
+            return Shortage.onHost((shape.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
+        }
+
+        @Override
+        public int gpus() {
+            return 0;
         }
     }
 

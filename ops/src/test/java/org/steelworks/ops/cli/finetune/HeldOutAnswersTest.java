@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyReasoner;
 import org.steelworks.ops.jobs.files.RunRecipes;
 import org.steelworks.text.chat.ChatMessage;
@@ -31,7 +32,8 @@ class HeldOutAnswersTest {
                 .map(answer -> new ExampleSplit.Question(List.of(new ChatMessage("user", "1?")), answer))
                 .toList();
 
-        HeldOutAnswers answers = HeldOutAnswers.before(model, run, questions, Double.POSITIVE_INFINITY);
+        HeldOutAnswers answers =
+                HeldOutAnswers.before(model, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY);
 
         assertThat(answers.scored()).isTrue();
         assertThat(answers.exact(questions)).isEqualTo(2);

@@ -10,7 +10,7 @@ class NextStepsTest {
     private static final Path HOME = Path.of("/src/steelworks");
 
     private static List<String> lines(Path present, Path dir) {
-        return new NextSteps(HOME, present, dir, 3).lines("请问歌手属于哪一类？", 3407);
+        return new NextSteps(HOME, present, dir, 3).lines("请问歌手属于哪一类？", 3407, "");
     }
 
     @Test

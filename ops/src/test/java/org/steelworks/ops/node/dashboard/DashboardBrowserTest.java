@@ -43,6 +43,7 @@ import org.steelworks.ops.jobs.curves.StepMetrics;
 import org.steelworks.ops.jobs.curves.StepMetricsJson;
 import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
@@ -343,6 +344,7 @@ class DashboardBrowserTest {
                 20L << 30,
                 List.of(new NodeFigures.Disk("/data", false, 1_000_000_000_000L, 20_000_000L)),
                 List.of(new NodeFigures.Device("cuda:0", 0.97, 80L << 30, 71L << 30)),
+                new Processors(false, 0, 0, 0),
                 "0.1.0",
                 "3f2a91bc",
                 0)));

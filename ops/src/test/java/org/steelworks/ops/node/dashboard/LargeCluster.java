@@ -18,6 +18,7 @@ import org.steelworks.ops.jobs.curves.StepMetrics;
 import org.steelworks.ops.jobs.curves.StepMetricsJson;
 import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
@@ -175,6 +176,7 @@ final class LargeCluster {
                 1L << 39,
                 List.of(new NodeFigures.Disk("/data", false, 8_000_000_000_000L, 5_000_000_000_000L)),
                 devices,
+                new Processors(false, 0, 0, 0),
                 "0.1.0",
                 "3f2a91bc",
                 0)));

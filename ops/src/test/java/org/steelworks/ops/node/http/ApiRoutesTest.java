@@ -31,6 +31,7 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
@@ -315,10 +316,34 @@ class ApiRoutesTest {
                 new ClusterView.Member("pekko://steel@a:1", "node-1", List.of("control"), "up", true),
                 new ClusterView.Member("pekko://steel@b:1", "gpu-2", List.of("gpu"), "up", true)))));
         long now = System.currentTimeMillis();
-        server.board.tell(new StatusBoard.NodeRead(
-                new NodeFigures("node-1", now, 1, 2, null, 9, 9, List.of(), List.of(), "1.0", "aaaaaaaa", 0)));
-        server.board.tell(new StatusBoard.NodeRead(
-                new NodeFigures("gpu-2", now - 600_000, 1, 2, null, 9, 9, List.of(), List.of(), "1.0", "bbbbbbbb", 0)));
+        server.board.tell(new StatusBoard.NodeRead(new NodeFigures(
+                "node-1",
+                now,
+                1,
+                2,
+                null,
+                9,
+                9,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1.0",
+                "aaaaaaaa",
+                0)));
+        server.board.tell(new StatusBoard.NodeRead(new NodeFigures(
+                "gpu-2",
+                now - 600_000,
+                1,
+                2,
+                null,
+                9,
+                9,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1.0",
+                "bbbbbbbb",
+                0)));
 
         JsonNode status =
                 server.until("/api/v1/status", answer -> answer.path("nodes").size() == 2);

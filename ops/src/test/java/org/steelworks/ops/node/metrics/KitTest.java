@@ -26,6 +26,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.jobs.curves.StepMetrics;
 import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.RunSigns;
@@ -78,6 +79,7 @@ class KitTest {
                 1,
                 List.of(new NodeFigures.Disk("/data", false, 2, 1)),
                 List.of(new NodeFigures.Device("cuda:0", 0.5, 2, 1)),
+                new Processors(false, 0, 0, 0),
                 "1",
                 "b",
                 1);

@@ -17,6 +17,7 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 import org.steelworks.ops.node.status.Attention.Kind;
 
 class AttentionRuleTest {
@@ -210,6 +211,7 @@ class AttentionRuleTest {
                 1,
                 List.of(new NodeFigures.Disk("/data", shared, total, free)),
                 List.of(),
+                new Processors(false, 0, 0, 0),
                 "1",
                 "a",
                 START));
@@ -415,7 +417,20 @@ class AttentionRuleTest {
     @Test
     void shouldTellOfMissingControlNodes() {
         members(0, CONTROL);
-        nodes.add(new NodeFigures("node-1", START, 3, 2, null, 1, 1, List.of(), List.of(), "1", "a", START));
+        nodes.add(new NodeFigures(
+                "node-1",
+                START,
+                3,
+                2,
+                null,
+                1,
+                1,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1",
+                "a",
+                START));
 
         Attention missing = at(0).get(0);
 
@@ -435,7 +450,20 @@ class AttentionRuleTest {
     }
 
     private static NodeFigures clock(String node, long ahead) {
-        return new NodeFigures(node, START + ahead, 1, 2, null, 1, 1, List.of(), List.of(), "1", "a", START);
+        return new NodeFigures(
+                node,
+                START + ahead,
+                1,
+                2,
+                null,
+                1,
+                1,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1",
+                "a",
+                START);
     }
 
     private void worker(long ms, WorkerView.State state, int restarts) {

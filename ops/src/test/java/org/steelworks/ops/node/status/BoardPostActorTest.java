@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.jobs.health.ActorView;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 
 class BoardPostActorTest {
     @TempDir
@@ -45,8 +46,8 @@ class BoardPostActorTest {
         }
         post.tell(new BoardPost.Tell(new StatusBoard.RunHappened(
                 new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, Reason.plain("complete"), null))));
-        post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(
-                new NodeFigures("node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), "1", "a", 0))));
+        post.tell(new BoardPost.Tell(new StatusBoard.NodeRead(new NodeFigures(
+                "node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), new Processors(false, 0, 0, 0), "1", "a", 0))));
 
         ActorRef<StatusBoard.Command> late = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
 
@@ -74,6 +75,7 @@ class BoardPostActorTest {
                                 5,
                                 List.of(new NodeFigures.Disk("/d", false, 9, 3)),
                                 List.of(new NodeFigures.Device("cuda:0", 0.5, 9, 3)),
+                                new Processors(false, 0, 0, 0),
                                 "1",
                                 "a",
                                 0)),

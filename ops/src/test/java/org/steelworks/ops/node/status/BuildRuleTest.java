@@ -6,6 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.jobs.machine.NodeFigures;
+import org.steelworks.ops.jobs.machine.Processors;
 
 class BuildRuleTest {
     private static final List<ClusterView.Member> MEMBERS =
@@ -16,7 +17,8 @@ class BuildRuleTest {
     }
 
     private static NodeFigures runs(String node, String build) {
-        return new NodeFigures(node, 1, 1, 2, null, 1, 1, List.of(), List.of(), "1", build, 1);
+        return new NodeFigures(
+                node, 1, 1, 2, null, 1, 1, List.of(), List.of(), new Processors(false, 0, 0, 0), "1", build, 1);
     }
 
     @Test

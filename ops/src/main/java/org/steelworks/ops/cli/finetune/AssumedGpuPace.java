@@ -1,0 +1,50 @@
+package org.steelworks.ops.cli.finetune;
+
+import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.jobs.finetune.Workload;
+
+/** The time of a step on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a mid-range card. */
+final class AssumedGpuPace {
+    private static final double BF16_FLOPS = 50e12;
+    private static final double FP32_FLOPS = 8e12;
+    private static final double MEMORY_BYTES_PER_SECOND = 600e9;
+
+    /** The host's time to launch the kernels of one layer, which limits small models. */
+    private static final double TRAINING_LAYER_SECONDS = 3e-3;
+
+    private static final double DECODING_LAYER_SECONDS = 1.2e-3;
+
+    /** Copying and updating one trained parameter on the host. */
+    private static final double UPDATE_SECONDS = 1.5e-9;
+
+    private static final double COORDINATION_SECONDS = 0.02;
+
+    private AssumedGpuPace() {}
+
+    static double stepSeconds(RunSpec run, Workload workload, int workers) {
+        ModelSpec model = run.model().spec();
+        ParameterTable table = ParameterTable.of(model);
+        TrainSpec train = run.train();
+        ObjectiveSpec objective = run.objective();
+        boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
+        double rows = workload.computed().layers() * train.microBatch() * (objective == null ? 1 : objective.rows());
+        double pass = Math.max(
+                model.layers() * TRAINING_LAYER_SECONDS,
+                rows * FlopCount.ofSequence(model, workload.length()) / (mixed ? BF16_FLOPS : FP32_FLOPS));
+        int forwardPasses =
+                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsStart() ? 1 : 0);
+        double microBatch = pass * (1 + forwardPasses / 2.0);
+        if (objective != null && objective.grpo() != null) {
+            double weightBytes = (double) table.base().elements() * (mixed ? Short.BYTES : Float.BYTES);
+            microBatch += objective.grpo().newTokens()
+                    * Math.max(model.layers() * DECODING_LAYER_SECONDS, weightBytes / MEMORY_BYTES_PER_SECOND);
+        }
+        double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
+        return microBatches * microBatch + table.elements() * UPDATE_SECONDS + COORDINATION_SECONDS;
+    }
+}

@@ -1,0 +1,138 @@
+package org.steelworks.ops.cli.finetune;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+
+/** Finds the hardware of a cluster's workers in its status. A job may get any worker, so the weakest one counts. */
+final class ClusterHardware {
+    private static final Set<String> UNAVAILABLE = Set.of("lost", "stopped", "drained");
+    private static final GpuBudget ASSUMED_GPU = GpuBudget.ofSize(24L << 30);
+
+    private ClusterHardware() {}
+
+    /** @param busy whether a job runs on it */
+    private record Node(JsonNode figures, int workers, boolean busy) {
+        JsonNode processors() {
+            return figures.path("processors");
+        }
+
+        int gpus() {
+            return processors().path("gpus").asInt();
+        }
+
+        GpuBudget gpu() {
+            long total = processors().path("gpu_memory_bytes").asLong();
+            // A job frees its memory when it ends. The list may include GPUs that the node does not use.
+            long used = busy
+                    ? 0
+                    : elements(figures.path("devices"))
+                            .mapToLong(
+                                    device -> device.path("memory_used_bytes").asLong())
+                            .sorted()
+                            .limit(Math.min(workers, gpus()))
+                            .max()
+                            .orElse(0);
+            return new GpuBudget(processors().path("gpu_capability").asInt(), total, total - used)
+                    .forWorkers((workers + gpus() - 1) / gpus());
+        }
+    }
+
+    /** @throws DeviceMissingException if the user asked for GPUs, and no worker has one */
+    static Hardware of(JsonNode status, Optional<TrainSpec.Device> asked, Consumer<String> say) {
+        boolean forced = asked.equals(Optional.of(TrainSpec.Device.CUDA));
+        List<Node> all = nodes(status);
+        if (all.isEmpty()) {
+            say.accept("warning: the cluster has no workers now, so the plan assumes "
+                    + (forced
+                            ? "one GPU with bf16 and " + GpuBudget.size(ASSUMED_GPU.totalBytes())
+                            : "one CPU worker"));
+            return new Hardware(
+                    false, forced ? List.of(ASSUMED_GPU.forWorkers(1)) : List.of(), 1, 1, Long.MAX_VALUE, false);
+        }
+        List<Node> withGpus = all.stream().filter(node -> node.gpus() > 0).toList();
+        if (withGpus.size() == all.size()) {
+            return weakest(all, forced || asked.isEmpty());
+        }
+        String lacking = "node "
+                + all.stream()
+                        .filter(node -> node.gpus() == 0)
+                        .findFirst()
+                        .orElseThrow()
+                        .figures()
+                        .path("name")
+                        .asText()
+                + " has workers but no GPU that is set up: run steel gpu install there and restart the node";
+        if (forced && withGpus.isEmpty()) {
+            throw new DeviceMissingException(lacking + ", or give --device cpu");
+        }
+        if (forced) {
+            say.accept("warning: " + lacking + ", or drain it");
+        } else if (asked.isEmpty()
+                && all.stream()
+                        .anyMatch(node -> node.gpus() > 0
+                                || !node.figures().path("devices").isEmpty())) {
+            say.accept("The job will use CPUs, because " + lacking + ", or drain it");
+        }
+        return weakest(forced ? withGpus : all, forced);
+    }
+
+    private static Hardware weakest(List<Node> nodes, boolean onGpus) {
+        int workers = nodes.stream()
+                .mapToInt(node -> Math.min(
+                        node.workers(),
+                        onGpus ? node.gpus() : node.figures().path("cores").asInt(1)))
+                .sum();
+        return new Hardware(
+                false,
+                onGpus
+                        ? Collections.nCopies(
+                                workers,
+                                nodes.stream()
+                                        .map(Node::gpu)
+                                        .reduce(ClusterHardware::weaker)
+                                        .orElseThrow())
+                        : List.of(),
+                workers,
+                nodes.stream().mapToInt(Node::workers).max().orElseThrow(),
+                nodes.stream()
+                        .mapToLong(node -> node.figures().path("memory_bytes").asLong())
+                        .min()
+                        .orElseThrow(),
+                nodes.stream()
+                        .allMatch(node -> node.processors().path("cpu_bf16").asBoolean()));
+    }
+
+    private static GpuBudget weaker(GpuBudget one, GpuBudget other) {
+        GpuBudget fuller = one.freeBytes() <= other.freeBytes() ? one : other;
+        return new GpuBudget(Math.min(one.capability(), other.capability()), fuller.totalBytes(), fuller.freeBytes());
+    }
+
+    private static List<Node> nodes(JsonNode status) {
+        List<Node> nodes = new ArrayList<>();
+        for (JsonNode node : status.path("nodes")) {
+            List<JsonNode> workers = elements(status.path("workers"))
+                    .filter(worker -> worker.path("node").equals(node.path("name")))
+                    .filter(worker -> !UNAVAILABLE.contains(worker.path("state").asText()))
+                    .toList();
+            if (!workers.isEmpty()) {
+                nodes.add(
+                        new Node(node, workers.size(), workers.stream().anyMatch(worker -> worker.hasNonNull("job"))));
+            }
+        }
+        return nodes;
+    }
+
+    private static Stream<JsonNode> elements(JsonNode array) {
+        return StreamSupport.stream(array.spliterator(), false);
+    }
+}

@@ -1,0 +1,67 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.kernel.DeviceFacts;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.jobs.machine.MachineFacts;
+import org.steelworks.ops.jobs.plan.WorkerNeeds;
+
+/**
+ * The workers that a fine-tuning run is planned for.
+ *
+ * @param local false for a cluster
+ * @param gpus what each worker has, in the order in which they are used; empty for a run on CPUs
+ * @param perMachine the most workers that share a machine
+ * @param memoryBytes host memory of the smallest machine
+ * @param cpuBf16 whether all CPUs have bf16 instructions
+ */
+record Hardware(boolean local, List<GpuBudget> gpus, int workers, int perMachine, long memoryBytes, boolean cpuBf16) {
+    /** The process of the node. */
+    private static final long NODE_BYTES = 1L << 30;
+
+    /** This machine, with a worker for each of these GPUs, or else with one worker that has all cores. */
+    static Hardware here(List<GpuBudget> gpus) {
+        int workers = Math.max(1, gpus.size());
+        return new Hardware(
+                true,
+                gpus,
+                workers,
+                workers,
+                MachineFacts.read().memoryBytes(),
+                DeviceFacts.multipliesBfloat16(Placement.HOST));
+    }
+
+    boolean hasGpus() {
+        return !gpus.isEmpty();
+    }
+
+    Hardware withoutGpus() {
+        return local ? here(List.of()) : new Hardware(false, List.of(), workers, perMachine, memoryBytes, cpuBf16);
+    }
+
+    /** Host memory that the fullest machine needs for a run with so many workers. */
+    private long hostBytes(RunSpec run, int count) {
+        int length = run.data().sequenceLength();
+        MemoryPlan plan = WorkerNeeds.of(
+                        run, count, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
+                .host();
+        // the workers of a machine share the starting weights
+        return NODE_BYTES + plan.reference() + Math.min(count, perMachine) * (plan.total() - plan.reference());
+    }
+
+    /** The memory that a run with so many workers lacks; empty if it fits. */
+    Optional<Shortage> shortage(RunSpec run, int count) {
+        for (GpuBudget gpu : gpus.subList(0, Math.min(count, gpus.size()))) {
+            long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).plannedBytes();
+            if (needed > gpu.usableBytes()) {
+                return Optional.of(Shortage.onGpu(needed, gpu));
+            }
+        }
+        return Shortage.onHost(
+                hostBytes(run, count), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
+    }
+}

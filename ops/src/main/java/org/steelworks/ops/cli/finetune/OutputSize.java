@@ -1,0 +1,36 @@
+package org.steelworks.ops.cli.finetune;
+
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
+
+/** The disk space that a run's checkpoints and its export take. */
+record OutputSize(RunSpec run) {
+    private static final long LARGE_PARAMETERS = 1_000_000_000;
+
+    /** Weights and two moments. */
+    private static final int CHECKPOINT_BYTES = 3 * Float.BYTES;
+
+    /** A large model that a GPU computes in bf16 gains little from an export of twice the size. */
+    boolean exportsBf16() {
+        return run.train().device() == TrainSpec.Device.CUDA
+                && run.train().precision() == TrainSpec.Precision.BF16_MIXED
+                && table().base().elements() > LARGE_PARAMETERS;
+    }
+
+    /** @throws IllegalArgumentException if the last checkpoint and the export do not fit into so many bytes */
+    void require(long free) {
+        long needed = table().elements() * CHECKPOINT_BYTES
+                + table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);
+        if (needed > free) {
+            throw new IllegalArgumentException("a checkpoint and the exported model need " + GpuBudget.size(needed)
+                    + ", and the disk of --out has " + GpuBudget.size(free)
+                    + " free: make room, or name a folder on another disk");
+        }
+    }
+
+    private ParameterTable table() {
+        return ParameterTable.of(run.model().spec());
+    }
+}

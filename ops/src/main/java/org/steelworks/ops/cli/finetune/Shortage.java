@@ -1,0 +1,31 @@
+package org.steelworks.ops.cli.finetune;
+
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.gpu.plan.GpuBudget;
+
+/**
+ * Memory that a run lacks.
+ *
+ * @param sizes what it needs and what there is
+ * @param otherwise remedies besides less work; may be empty
+ */
+record Shortage(String sizes, String otherwise) {
+    /** Empty if the memory is enough. */
+    static Optional<Shortage> onHost(long needed, long memory, String machine) {
+        String sizes = String.format(
+                Locale.ROOT, "%.1f GiB of memory, and %s has %.1f GiB", needed / 0x1p30, machine, memory / 0x1p30);
+        return needed <= memory ? Optional.empty() : Optional.of(new Shortage(sizes, ""));
+    }
+
+    static Shortage onGpu(long needed, GpuBudget gpu) {
+        // this command and the worker each have a CUDA context
+        boolean occupied = needed <= gpu.idle().forWorkers(1).forWorkers(1).usableBytes();
+        return new Shortage(
+                GpuBudget.size(needed) + " of GPU memory" + (gpu.hasBf16() ? "" : " in fp32 (this GPU has no bf16)")
+                        + ", and " + GpuBudget.size(gpu.usableBytes()) + " of the GPU's "
+                        + GpuBudget.size(gpu.totalBytes()) + " are available",
+                (occupied ? ", stop the other programs on the GPU (nvidia-smi lists them)" : "")
+                        + ", or give --device cpu");
+    }
+}

@@ -1,0 +1,55 @@
+package org.steelworks.ops.cli.quickstart;
+
+import java.util.List;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.ops.jobs.plan.WorkerNeeds;
+
+/**
+ * What a new quickstart trains on.
+ *
+ * @param gpu a worker's share of the fullest GPU; null on the CPU
+ */
+record QuickstartDevice(GpuBudget gpu) {
+    static final QuickstartDevice CPU = new QuickstartDevice(null);
+
+    /** Enough for the bundled model, and for the smallest model of one's own text. */
+    private static final long LEAST_BYTES = 256L << 20;
+
+    /**
+     * @param gpus which the workers take in turn
+     * @throws DeviceMissingException if one of them is too full
+     */
+    static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
+        GpuBudget least = null;
+        for (int i = 0; i < Math.min(workers, gpus.size()); i++) {
+            GpuBudget share = gpus.get(i).forWorkers((workers - i + gpus.size() - 1) / gpus.size());
+            if (share.usableBytes() < LEAST_BYTES) {
+                throw new DeviceMissingException(
+                        "a worker needs " + GpuBudget.size(LEAST_BYTES) + " of GPU memory, and GPU " + i + " has "
+                                + GpuBudget.size(share.usableBytes())
+                                + " left for it: stop the other programs on the GPU (nvidia-smi lists them), or give "
+                                + (workers > 1 ? "fewer --workers or " : "") + "--device cpu");
+            }
+            least = least == null || share.freeBytes() < least.freeBytes() ? share : least;
+        }
+        return new QuickstartDevice(least);
+    }
+
+    TrainSpec.Precision precision() {
+        return gpu != null && gpu.hasBf16() ? TrainSpec.Precision.BF16_MIXED : TrainSpec.Precision.FP32;
+    }
+
+    /** Lines of a recipe's {@code train} section, without the indent of the first. */
+    String recipeKeys() {
+        return (gpu == null ? "" : "device: cuda\n  ") + "precision: "
+                + precision().key();
+    }
+
+    boolean fits(RunSpec run) {
+        return gpu == null
+                || WorkerNeeds.onGpu(run, run.data().sequenceLength()).fits(gpu);
+    }
+}
