@@ -8,7 +8,7 @@ start: seconds from the command to the first recorded step, for `steel train`, f
 node, and for the second. The rounds alternate between the given launchers.
 
 busy: a node with a heap of 256 MiB trains a run of --steps steps. A submitter then forks it before its last step, which
-needs a replay, and submits --rows rows. GET /api/v1/status is timed until the replay and the encoding have both ended.
+its workers replay, and submits --rows rows. GET /api/v1/status is timed until the replay and the encoding have ended.
 
 --model is a folder. Prints one JSON object per launcher.
 """

@@ -69,6 +69,7 @@ public final class CheckpointPublisher {
     /** Whether a checkpoint is of an earlier chapter and beyond the step that the present one began behind. */
     static boolean superseded(CheckpointFacts facts, Chapter present) {
         return present.number() > 1
+                && present.fingerprint() != null
                 && facts.step() > present.step()
                 && !facts.fingerprint().equals(present.fingerprint());
     }

@@ -22,7 +22,8 @@ import org.steelworks.core.ledger.Fork;
  * The line of the ledger with which a chapter begins: {@code {"chapter":2,"after_step":20,"supersedes":{"from":21,"to":26},
  * "differs":"threads was 1, now 2","fingerprint":{…}}}. Lines before it of the steps that it supersedes count no more;
  * {@code supersedes} is null where there are none. Like a step's line it has no time. The chapter with which a fork begins also
- * has {@code "fork":{"parent":…,"step":20,"changes":{KEY:{"from":…,"to":…}}}}.
+ * has {@code "fork":{"parent":…,"step":20,"changes":{KEY:{"from":…,"to":…}}}}. Its
+ * {@code fingerprint} is null if no file of the parent named one.
  */
 final class ChapterLine {
     private static final String CHAPTER = "chapter";
@@ -42,8 +43,12 @@ final class ChapterLine {
             line.putNull("supersedes");
         }
         line.put("differs", chapter.differs());
-        ObjectNode items = line.putObject("fingerprint");
-        chapter.fingerprint().items().forEach(items::put);
+        if (chapter.fingerprint() == null) {
+            line.putNull("fingerprint");
+        } else {
+            ObjectNode items = line.putObject("fingerprint");
+            chapter.fingerprint().items().forEach(items::put);
+        }
         return line;
     }
 
@@ -139,7 +144,7 @@ final class ChapterLine {
             return new Chapter(
                     chapter.longValue(),
                     after.longValue(),
-                    new Fingerprint(items),
+                    line.path("fingerprint").isNull() ? null : new Fingerprint(items),
                     line.path("differs").asText());
         } catch (IllegalArgumentException e) {
             throw new FormatException(name + ", line " + number + ": " + e.getMessage() + ": the ledger is damaged", e);

@@ -106,7 +106,7 @@ public final class StepLedgerFile implements Closeable {
     /**
      * Begins the chapter of a fork after the newest step; durable once this returns.
      *
-     * @param fingerprint of the workers that computed that step
+     * @param fingerprint of the workers that computed that step, or null if that is not known
      */
     public void fork(Fork fork, Fingerprint fingerprint) throws IOException {
         if (fork.step() != lastStep()) {

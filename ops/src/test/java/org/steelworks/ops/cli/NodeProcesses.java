@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.awaitility.Awaitility;
 import org.steelworks.core.s3.S3Cache;
 
 /** A cluster of {@code steel node} processes on loopback, ended with the test. Only processes of its own are signalled. */
@@ -51,6 +53,11 @@ final class NodeProcesses implements AutoCloseable {
      * @param settings keys below {@code steel}
      */
     void start(String name, String roles, String... settings) throws IOException {
+        start(name, roles, Map.of(), settings);
+    }
+
+    /** The same with further environment variables. */
+    void start(String name, String roles, Map<String, String> variables, String... settings) throws IOException {
         boolean control = name.equals(CONTROL);
         Path file = folder.resolve(name + ".conf");
         Files.writeString(
@@ -70,6 +77,7 @@ final class NodeProcesses implements AutoCloseable {
         ProcessBuilder node = SteelProcess.builder(
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m"), List.of("node", "--config", file));
         node.environment().putAll(environment);
+        node.environment().putAll(variables);
         node.environment().put(S3Cache.VARIABLE, s3Cache(name).root().toString());
         node.redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(name).toFile()));
@@ -129,6 +137,29 @@ final class NodeProcesses implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(run.out(), e);
         }
+    }
+
+    /** The output of a command that has to succeed. */
+    String ok(Object... arguments) {
+        CliRun run = steel(arguments);
+        if (run.exitCode() != 0) {
+            throw new AssertionError(run.err());
+        }
+        return run.out().strip();
+    }
+
+    /** Waits until a job has a state and its reason matches a pattern. Fails if the job has ended otherwise. */
+    void awaitJob(String id, String state, String reason) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> json("job", id, "--json"), job -> {
+                    String now = job.path("state").asText();
+                    if (!now.equals(state) && List.of("failed", "succeeded").contains(now)) {
+                        throw new IllegalStateException(job.toString());
+                    }
+                    return now.equals(state) && job.path("reason").asText().matches(reason);
+                });
     }
 
     /** Members that are up. */

@@ -210,10 +210,12 @@ public final class RunFiles implements RunPorts {
         });
     }
 
-    /** The first chapter's fingerprint is that of its checkpoints, unless it has none yet. */
+    /** Where the ledger names no fingerprint, that of the checkpoints counts. */
     private Chapter chapter(CheckpointFacts newest) {
         Chapter recorded = files.chapter();
-        return recorded.number() == 1 && newest != null ? Chapter.first(newest.fingerprint()) : recorded;
+        return recorded.fingerprint() == null && newest != null
+                ? new Chapter(recorded.number(), recorded.step(), newest.fingerprint(), recorded.differs())
+                : recorded;
     }
 
     /**

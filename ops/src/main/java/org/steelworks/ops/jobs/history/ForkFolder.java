@@ -69,9 +69,10 @@ final class ForkFolder {
     void make(boolean local, Replay.Listener listener) throws IOException {
         Fork recorded = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
-        if (local && isForWorkers(replay)) {
-            replay.requireThisMachine();
-        }
+        // null before the parent's first checkpoint: the replay then shows whether the workers compute its bits
+        Fingerprint workers = local && isForWorkers(replay)
+                ? replay.requireThisMachine()
+                : replay.fingerprint().orElse(null);
         Path unfinished = dir.resolve(UNFINISHED);
         boolean isNew = !Files.exists(dir);
         if (Files.exists(unfinished)) {
@@ -81,7 +82,7 @@ final class ForkFolder {
         }
         Files.createDirectories(unfinished);
         try {
-            write(recorded, replay, unfinished, listener);
+            write(recorded, replay, workers, unfinished, listener);
         } catch (IOException | RuntimeException e) {
             clear();
             if (isNew) {
@@ -97,15 +98,13 @@ final class ForkFolder {
         Disk.delete(unfinished);
     }
 
-    /** The fork's ledger has to name a fingerprint. Before the parent's first checkpoint, only a device here can supply one. */
-    private boolean isForWorkers(StepReplay replay) throws IOException {
-        return fork.step() > 0
-                && replay.kept().isEmpty()
-                && replay.fingerprint().isPresent();
+    private boolean isForWorkers(StepReplay replay) {
+        return fork.step() > 0 && replay.kept().isEmpty();
     }
 
-    /** Returns the fingerprint of the fork's step. */
-    private Fingerprint writeState(StepReplay replay, Path unfinished, Replay.Listener listener) throws IOException {
+    /** Returns the fingerprint of the fork's step, or null if it is not known. */
+    private Fingerprint writeState(StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+            throws IOException {
         if (fork.step() == 0) {
             return replay.replay(listener, Replay::fingerprint);
         }
@@ -117,7 +116,7 @@ final class ForkFolder {
                     unfinished.resolve(replay.base().get().manifest().facts().folder()));
             StepFiles.linkCheckpoint(replay.base().get(), checkpoints);
         }
-        return replay.fingerprint().orElseThrow();
+        return workers;
     }
 
     private List<Path> files() {
@@ -183,7 +182,8 @@ final class ForkFolder {
         Disk.delete(dir.resolve(UNFINISHED));
     }
 
-    private void write(Fork recorded, StepReplay replay, Path unfinished, Replay.Listener listener) throws IOException {
+    private void write(Fork recorded, StepReplay replay, Fingerprint workers, Path unfinished, Replay.Listener listener)
+            throws IOException {
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
         if (metrics.chapter() != ledger.chapter()) {
@@ -194,7 +194,7 @@ final class ForkFolder {
             // in pretraining, the check of an adapter or the replay finds a changed start
             replay.requireSameStart(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
-        Fingerprint fingerprint = writeState(replay, unfinished, listener);
+        Fingerprint fingerprint = writeState(replay, workers, unfinished, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
         for (String checkpoint : chapterStarts()) {
             // retention of earlier releases may have deleted it

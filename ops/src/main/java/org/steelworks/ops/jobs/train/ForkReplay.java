@@ -122,6 +122,10 @@ final class ForkReplay extends AbstractBehavior<Object> {
     }
 
     private Behavior<Object> onUpdate(RunUpdate update) {
+        if (left.isEmpty()) {
+            // a late message of the last stage
+            return this;
+        }
         if (update instanceof RunUpdate.Progress at) {
             scheduler.tell(new RunUpdate.Progress(
                     at.step(), steps, at.loss(), at.tokensPerSecond(), at.generation(), at.workers()));

@@ -63,11 +63,11 @@ public final class ReplayPlan {
         return parts;
     }
 
-    /** That of a part's chapter; of the first one the ledger does not know it, but its checkpoints do. */
+    /** That of a part's chapter. Where the ledger names none, that of the checkpoints counts. */
     static Fingerprint fingerprint(Part part, List<Kept> kept) {
         Fingerprint newest = part.chapter().fingerprint();
         for (Kept one : kept) {
-            if (part.chapter().number() == 1 && one.step() <= part.end()) {
+            if (part.chapter().fingerprint() == null && one.step() <= part.end()) {
                 newest = one.fingerprint();
             }
         }

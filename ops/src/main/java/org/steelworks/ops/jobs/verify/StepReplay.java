@@ -127,16 +127,18 @@ public final class StepReplay {
         return stages;
     }
 
-    /** Refuses a machine that would compute other bits. */
-    public void requireThisMachine() throws IOException {
+    /** Returns this machine's fingerprint. Refuses a machine that is known to compute other bits. */
+    public Fingerprint requireThisMachine() throws IOException {
         Fingerprint wanted = fingerprint().orElse(null);
         RunSetup setup = run.setupOf(step).matching(wanted);
         try (DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(wanted), 1))) {
-            requireFingerprint(wanted, device.call("take the fingerprint", () -> {
+            Fingerprint here = device.call("take the fingerprint", () -> {
                 try (KernelLibrary host = KernelLibrary.open()) {
                     return RunDevice.fingerprint(host, setup);
                 }
-            }));
+            });
+            requireFingerprint(wanted, here);
+            return here;
         }
     }
 
