@@ -47,4 +47,8 @@ public record RunRequest(
             boolean confined) {
         this(job, recipe, dir, resume, workers, fence, replyTo, jobs, newChapter, confined, null);
     }
+
+    public RunRequest withReplyTo(ActorRef<RunUpdate> other) {
+        return new RunRequest(job, recipe, dir, resume, workers, fence, other, jobs, newChapter, confined, inputs);
+    }
 }

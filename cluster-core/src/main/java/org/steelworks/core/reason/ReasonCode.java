@@ -182,6 +182,8 @@ public enum ReasonCode {
             "the fork was replaying the steps of its parent: resume it to try again, or fork at an earlier step or at a checkpoint"),
     ENCODING_EXAMPLES("encoding its examples: {0} rows read"),
     SCORING_REFERENCE("encoding its examples and scoring them with the reference model: {0} rows read"),
+    SCORING_PAIRS("scoring with the reference model: {0} of {1} pairs"),
+    SCORING_WAITS("the reference pass waits for a node with a free GPU"),
     PREPARATION_QUEUED("the control node is preparing {0} other jobs (steel.tasks.job.parallel)"),
     NO_CHECKPOINT("there is no checkpoint: the run starts from step 0"),
     NO_USABLE_CHECKPOINT("no checkpoint can be used: the run starts from step 0"),

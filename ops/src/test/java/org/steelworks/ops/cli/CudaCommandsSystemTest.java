@@ -76,7 +76,7 @@ class CudaCommandsSystemTest {
     }
 
     @Test
-    void theNodeScoresAKeptReferenceOnItsGpu() throws Exception {
+    void theReferenceIsScoredOnTheGpuByDefault() throws Exception {
         TinyModel.write(folder.resolve("model"));
         Files.writeString(
                 folder.resolve("rows.jsonl"),
@@ -87,7 +87,6 @@ class CudaCommandsSystemTest {
                 kind: dpo
                 model: {init: model}
                 data: {train: [{path: rows.jsonl}]}
-                dpo: {keep_reference: true}
                 train: {steps: 3, global_batch: 2, micro_batch: 1, schedule: {warmup_steps: 1}}
                 """);
 
@@ -95,7 +94,7 @@ class CudaCommandsSystemTest {
 
         assertThat(run().steps()).isEqualTo(3);
         assertThat(processesThatLaunched("flash_fwd"))
-                .as("the worker and the node")
+                .as("the worker and the reference process")
                 .isEqualTo(2);
     }
 

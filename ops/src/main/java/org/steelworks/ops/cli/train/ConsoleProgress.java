@@ -138,7 +138,7 @@ final class ConsoleProgress implements JobFollower.Listener {
         if (job.state().ended() && last != null) {
             status.showNow(line());
             status.keep();
-        } else if (job.cause().is(ReasonCode.REPLAYING_PARENT)) {
+        } else if (job.cause().is(ReasonCode.REPLAYING_PARENT) || job.cause().is(ReasonCode.SCORING_PAIRS)) {
             status.show(() -> new FittedLine().add("  " + job.reason()));
         } else if (counted) {
             show();

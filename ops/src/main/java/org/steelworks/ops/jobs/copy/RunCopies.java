@@ -21,6 +21,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.pattern.Patterns;
 import org.apache.pekko.stream.ActorAttributes;
 import org.apache.pekko.stream.IOResult;
 import org.apache.pekko.stream.javadsl.FileIO;
@@ -59,6 +60,8 @@ public final class RunCopies {
     private static final Duration STALL = Duration.ofMinutes(10);
     /** Pekko needs a limit for an ask. This one only frees the reply address of an upload that {@link UploadWatchdog} ended. */
     private static final Duration LONGEST_ASK = Duration.ofDays(30);
+
+    private static final int LOOKUPS = 10;
 
     private final ActorSystem<?> system;
     private final Path dir;
@@ -155,6 +158,15 @@ public final class RunCopies {
                 ? once(checkpoints(run).resolve(plan.base().checkpoint()), to -> fetchBuckets(run, plan, node, to))
                 : nothing;
         return start.thenCombine(buckets, (one, other) -> one);
+    }
+
+    /** Copies only the starting model, unless it is here. Its host may be so new that this node has not heard of it yet. */
+    public CompletionStage<Path> fetchModel(RunId run) {
+        return once(init(run), to -> Patterns.retry(() -> host(run), LOOKUPS, Duration.ofSeconds(1), system)
+                        .thenCompose(found -> Files.isDirectory(to)
+                                ? CompletableFuture.completedFuture(Done.getInstance())
+                                : fetchStart(run, to)))
+                .thenApply(done -> init(run));
     }
 
     private CompletionStage<Done> once(Path to, Function<Path, CompletionStage<Done>> copy) {

@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.slf4j.Logger;
@@ -37,7 +38,7 @@ import org.steelworks.ops.jobs.scores.RunScores;
 
 /**
  * A process that loads a model and answers samples, or writes the results of those that are answered, or verifies steps of a run.
- * It reads lines of JSON
+ * It also scores the pairs of a DPO run. It reads lines of JSON
  * from standard input, first {@link Begin}, and ends with it; {@link EvalProcess} has the other side.
  */
 public final class EvalMain {
@@ -59,6 +60,12 @@ public final class EvalMain {
      * @param publish when the evaluation began, to write its results; 0 to answer what further lines ask for
      */
     record Begin(String recipe, String out, long publish) {
+        int threads() throws IOException {
+            return ReferenceWork.read(recipe)
+                    .map(work -> work.settings().threads())
+                    .orElseGet(() -> run().cluster().threadsPerWorker());
+        }
+
         RunSpec run() {
             return RunRecipes.reader()
                     .read(recipe, "recipe", Path.of(out), Overrides.none())
@@ -88,6 +95,11 @@ public final class EvalMain {
         Daemons.start("steel-orders", this::listen);
         try {
             Begin begin = JSON.readValue(lines.take(), Begin.class);
+            Optional<ReferenceWork> reference = ReferenceWork.read(begin.recipe());
+            if (reference.isPresent()) {
+                reference.get().answer(() -> JSON.readValue(lines.take(), Ask.class), this::say);
+                return 0;
+            }
             RunSpec run = begin.run();
             if (run.kind() == RunKind.VERIFY) {
                 VerifyWork.answer(run.verification(), () -> JSON.readValue(lines.take(), Ask.class), this::say);

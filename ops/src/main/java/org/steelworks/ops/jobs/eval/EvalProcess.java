@@ -44,7 +44,7 @@ final class EvalProcess {
                 EvalMain.class.getName());
         Files.createDirectories(log.getParent());
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(WorkerJvm.environment(begin.run().cluster().threadsPerWorker()));
+        builder.environment().putAll(WorkerJvm.environment(begin.threads()));
         builder.environment().putAll(CudaDevices.here().environment(slot));
         if (confined) {
             NodeTokens.removeFrom(builder.environment());

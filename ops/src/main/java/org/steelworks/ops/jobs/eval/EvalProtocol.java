@@ -19,7 +19,7 @@ public final class EvalProtocol {
     /**
      * Have a process answer these samples; start it where there is none of that name. It lives as long as {@code replyTo}.
      *
-     * @param recipe resolved text; empty where the process is known to be there
+     * @param recipe resolved text, or a {@link ReferenceWork}; empty where the process is known to be there
      * @param task whose samples; empty: none yet
      * @param from first sample that the job does not have
      * @param to end of the slice, exclusive

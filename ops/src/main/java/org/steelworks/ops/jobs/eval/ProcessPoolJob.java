@@ -178,6 +178,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     /** What the job waits for where there are nodes, but none has a process, a sentence. */
     abstract Reason full();
 
+    /** How many processes may run at a time. */
+    int mostProcesses() {
+        return request.recipe().spec().cluster().maxWorkers();
+    }
+
     /** Called now and then while there is no crew. */
     void idle() {}
 
@@ -199,11 +204,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         lost = 0;
         crews++;
         crew = new ProcessPool(
-                request.job() + "-" + request.fence() + "-" + crews,
-                recipe,
-                request.recipe().spec().cluster().maxWorkers(),
-                ears,
-                request.confined());
+                request.job() + "-" + request.fence() + "-" + crews, recipe, mostProcesses(), ears, request.confined());
         crew.hosts(hosts);
     }
 

@@ -5,30 +5,34 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.TokenObjective;
-import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /** The reference of a run that learns from pairs, on a device thread of its own. */
-final class ReferenceScorer implements RowScorer, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ReferenceScorer.class);
+public final class ReferenceScorer implements RowScorer, AutoCloseable {
+    /** How the run's workers compute, so that the reference rounds as the policy will. */
+    public record Settings(TrainSpec.Device device, TrainSpec.Precision precision, int threads) {
+        public static Settings of(RunSpec run) {
+            return new Settings(
+                    run.train().device(), run.train().precision(), run.cluster().threadsPerWorker());
+        }
+    }
 
     private final DeviceThread device;
     private final KernelLibrary library;
@@ -37,29 +41,19 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
     private final DigestStream identity = new DigestStream();
 
     /** @param folder of the model */
-    ReferenceScorer(RunSpec spec, Path folder) {
-        this.device = DeviceThread.start(new DeviceSettings(spec.cluster().threadsPerWorker(), 1));
+    public ReferenceScorer(Settings settings, Path folder) {
+        this.device = DeviceThread.start(Placement.of(settings.device()), new DeviceSettings(settings.threads(), 1));
         try (ModelFolder model = ModelFolder.open(folder)) {
-            this.library = device.call(
-                    "open kernels", () -> open(Placement.of(spec.train().device())));
+            this.library = device.call("open kernels", () -> KernelLibrary.open(Placement.of(settings.device())));
             this.decoder = device.call(
                     "open the reference",
-                    () -> new SteelDecoder(
-                            library,
-                            ParameterTable.of(model.spec()),
-                            spec.train().precision()));
+                    () -> new SteelDecoder(library, ParameterTable.of(model.spec()), settings.precision()));
             this.weights = device.call("load the reference", () -> {
                 try {
                     FlatVectors loaded = model.weights();
                     loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
-                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " "
-                            + FingerprintItems.of(
-                                    library,
-                                    model.spec(),
-                                    spec.train(),
-                                    spec.objective(),
-                                    spec.data().sequenceLength(),
-                                    Arithmetic.NEWEST)));
+                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " " + settings + " " + Arithmetic.NEWEST
+                            + " " + DeviceFacts.items(library)));
                     return decoder.bind(loaded);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
@@ -72,21 +66,8 @@ final class ReferenceScorer implements RowScorer, AutoCloseable {
     }
 
     /** A digest of the model and of this device's fingerprint. */
-    Digest128 identity() {
+    public Digest128 identity() {
         return identity.digest();
-    }
-
-    /** The run's kind of device rounds as the policy will. A control node may have none. */
-    private static KernelLibrary open(Placement wanted) {
-        try {
-            return KernelLibrary.open(wanted);
-        } catch (DeviceMissingException e) {
-            LOG.warn(
-                    "the DPO reference is scored on this node's CPU, which is slow and rounds differently from the"
-                            + " workers' GPUs; without dpo.reference and dpo.keep_reference, the workers score it. Cause: {}",
-                    e.getMessage());
-            return KernelLibrary.open();
-        }
     }
 
     /** Each pair has a pass of its own, as in training, so the policy's first values have the same bits. */

@@ -44,9 +44,6 @@ public final class TuningRun {
     /** Folder in that of the run that holds the state of {@code dpo.reference: RUN@STEP} until the rows are made. */
     public static final String REFERENCE_STEP = "reference.step";
 
-    /** File in the folder of the run with the reference's scores, until the rows are made. */
-    private static final String SCORES = "reference.scores";
-
     private static final String FILE = "rows.json";
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -76,18 +73,23 @@ public final class TuningRun {
      * @throws IOException that says which example, file or model cannot be used and what to do
      */
     public static RunSpec prepared(RunSpec spec, Path dir) throws IOException {
-        return prepared(spec, dir, RowsProgress.NONE);
+        return prepared(spec, dir, RowsProgress.NONE, null);
     }
 
-    /** The same, and reports how far the encoding is. */
-    public static RunSpec prepared(RunSpec spec, Path dir, RowsProgress progress) throws IOException {
+    /**
+     * The same, and reports how far the encoding is.
+     *
+     * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
+     */
+    public static RunSpec prepared(RunSpec spec, Path dir, RowsProgress progress, ReferencePass.Scored scored)
+            throws IOException {
         if (!spec.kind().trains()) {
             return spec;
         }
         if (!spec.kind().tunes()) {
             TuningStart.ofPretraining(spec.model(), dir);
         } else if (!isMade(dir)) {
-            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER), progress));
+            LostRows.guard(spec, dir, () -> make(spec, dir, dir.resolve(FOLDER), progress, scored));
         }
         TuningStart.complete(read(spec, dir), dir);
         return read(spec, dir);
@@ -184,7 +186,8 @@ public final class TuningRun {
         return "warning: " + warning.key() + ": " + warning.what() + ". " + warning.hint();
     }
 
-    private static void make(RunSpec spec, Path dir, Path folder, RowsProgress progress) throws IOException {
+    private static void make(RunSpec spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored scored)
+            throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
         store.makeFolder(FOLDER);
@@ -200,10 +203,11 @@ public final class TuningRun {
         if (keepsReference(spec)) {
             String named = spec.objective().dpo().reference();
             Path other = StepName.of(Path.of(named)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(named);
-            try (ReferenceScorer reference = new ReferenceScorer(spec, named.isEmpty() ? start : other);
-                    SavedScores scores = new SavedScores(dir.resolve(SCORES), reference, reference.identity())) {
-                rows = ExampleRows.write(request, spec.data().order(), folder, scores, progress);
-            }
+            rows = new ReferencePass(
+                            dir,
+                            (out, scorer) ->
+                                    ExampleRows.write(request, spec.data().order(), out, scorer, progress))
+                    .write(spec, named.isEmpty() ? start : other, scored, folder);
         } else {
             // each step asks the reference itself
             rows = ExampleRows.write(
@@ -212,7 +216,7 @@ public final class TuningRun {
         List<Integer> ends = spec.objective().grpo() == null ? List.of() : AnswerJudge.listedEnds(prompt, start);
         write(dir, new Made(start.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, ends));
         Disk.delete(dir.resolve(REFERENCE_STEP));
-        Disk.delete(dir.resolve(SCORES));
+        Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
 
     /** Whether a DPO run scores its reference model while it encodes its examples. */

@@ -154,7 +154,7 @@ public final class TuningStart {
         }
     }
 
-    private static boolean isWholeModel(Path folder) {
+    static boolean isWholeModel(Path folder) {
         return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
     }
 

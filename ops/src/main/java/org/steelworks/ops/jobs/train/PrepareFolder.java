@@ -11,14 +11,19 @@ import org.steelworks.ops.jobs.child.ChildTask;
 import org.steelworks.ops.jobs.child.TaskProgress;
 import org.steelworks.ops.jobs.files.FolderRecipe;
 import org.steelworks.ops.jobs.files.RunRecipes;
+import org.steelworks.ops.jobs.finetune.ReferencePass;
 import org.steelworks.ops.jobs.finetune.TuningRun;
 import org.steelworks.ops.jobs.history.JobReplay;
 import org.steelworks.ops.jobs.history.RunOrigin;
 import org.steelworks.ops.jobs.s3.FetchInputs;
 import org.steelworks.ops.jobs.s3.S3Input;
 
-/** Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed. */
-record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined)
+/**
+ * Fills a run's folder with its starting model and its encoded examples. It may be repeated after it was killed.
+ *
+ * @param scored the answer to an earlier {@link ReferencePass.ScoresMissing}, or null
+ */
+record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored scored)
         implements ChildTask<PrepareFolder.Prepared> {
     /** @param examples describes the examples if they were just encoded; else empty */
     record Prepared(RunSpec spec, Arithmetic arithmetic, String examples) {}
@@ -50,7 +55,8 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined)
         RunSpec spec = TuningRun.prepared(
                 confined ? recipe.spec().asConfined() : recipe.spec(),
                 dir,
-                new EncodingProgress(recipe.spec(), progress));
+                new EncodingProgress(recipe.spec(), progress),
+                scored);
         return new Prepared(
                 spec, TuningRun.firstArithmetic(spec, dir), wasEncoded ? "" : TuningRun.examples(spec, dir));
     }

@@ -54,6 +54,7 @@ import org.steelworks.ops.jobs.data.AskedWeights;
 import org.steelworks.ops.jobs.data.DataAnswers;
 import org.steelworks.ops.jobs.data.RunDataState;
 import org.steelworks.ops.jobs.data.StoppedRunData;
+import org.steelworks.ops.jobs.eval.ReferenceJob;
 import org.steelworks.ops.jobs.files.Copies;
 import org.steelworks.ops.jobs.files.RunDataFile;
 import org.steelworks.ops.jobs.files.RunFiles;
@@ -61,6 +62,7 @@ import org.steelworks.ops.jobs.files.RunFolder;
 import org.steelworks.ops.jobs.files.RunLog;
 import org.steelworks.ops.jobs.files.RunNews;
 import org.steelworks.ops.jobs.files.ShardTrust;
+import org.steelworks.ops.jobs.finetune.ReferencePass;
 import org.steelworks.ops.jobs.health.ActorHealth;
 import org.steelworks.ops.jobs.history.PlanForkReplay;
 import org.steelworks.ops.jobs.inputs.InputCheck;
@@ -116,6 +118,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final boolean newChapter;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
+    /** DPO's reference pass on the GPU nodes, or null. */
+    private ActorRef<RunUpdate> reference;
     /** The recipe's run, with its rows where it is one that fine-tunes. */
     private RunSpec spec;
 
@@ -165,10 +169,31 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         context.pipeToSelf(
                 CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blocking)
                         .thenComposeAsync(caughtUp -> mirror.restore(tasks, restored), blocking)
-                        .thenCompose(filled -> tasks.start(
-                                new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined())))
-                        .thenCompose(prepared -> Futures.supply(blocking, () -> look(prepared))),
-                (looked, error) -> error == null ? looked : new Looked(null, null, null, error));
+                        .thenCompose(filled -> prepare(null)),
+                TrainingLauncher::looked);
+    }
+
+    /** Any thread. */
+    private CompletionStage<Looked> prepare(ReferencePass.Scored scored) {
+        return tasks.start(
+                        new PrepareFolder(request.job(), request.recipe(), request.dir(), request.confined(), scored))
+                .thenCompose(prepared -> Futures.supply(blocking, () -> look(prepared)));
+    }
+
+    private static Looked looked(Looked looked, Throwable error) {
+        return error == null ? looked : new Looked(null, null, null, error);
+    }
+
+    private Behavior<Message> score(ReferencePass.Pairs pairs) {
+        if (endAsked) {
+            endUnstarted();
+            return this;
+        }
+        CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
+        reference = getContext()
+                .spawn(ReferenceJob.launch(request, pairs, node.watcher(), node.clock(), scored), "reference");
+        getContext().pipeToSelf(scored.thenCompose(this::prepare), TrainingLauncher::looked);
+        return this;
     }
 
     /** Which shards the prepared run needs. */
@@ -204,6 +229,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             waiting.stash(asked);
             if (endAsked) {
                 tasks.cancel();
+                if (reference != null) {
+                    getContext().stop(reference);
+                }
             }
             endWithoutData();
             if (asked.command() instanceof RunCommand.Suspend && spec == null) {
@@ -355,7 +383,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             return this;
         }
         if (looked.failure() != null) {
-            return failed(looked.failure());
+            return Futures.cause(looked.failure()) instanceof ReferencePass.ScoresMissing missing
+                    ? score(missing.pairs())
+                    : failed(looked.failure());
         }
         spec = looked.run().spec();
         firstArithmetic = looked.run().arithmetic();

@@ -25,6 +25,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.jobs.data.RunData;
 import org.steelworks.ops.jobs.files.FolderRecipe;
@@ -131,7 +132,8 @@ public final class StepReplay {
     public Fingerprint requireThisMachine() throws IOException {
         Fingerprint wanted = fingerprint().orElse(null);
         RunSetup setup = run.setupOf(step).matching(wanted);
-        try (DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(wanted), 1))) {
+        try (DeviceThread device = DeviceThread.start(
+                Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(wanted), 1))) {
             Fingerprint here = device.call("take the fingerprint", () -> {
                 try (KernelLibrary host = KernelLibrary.open()) {
                     return RunDevice.fingerprint(host, setup);
@@ -160,7 +162,8 @@ public final class StepReplay {
                 facts == null ? Base.initial() : Base.checkpoint(facts.step(), facts.appliedSteps(), facts.folder());
         Fingerprint fingerprint = fingerprint().orElse(null);
         try (RunData data = run.openData(listener::note);
-                DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(fingerprint), 1))) {
+                DeviceThread device = DeviceThread.start(
+                        Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(fingerprint), 1))) {
             requireSameStart(data.recipeDigest());
             return device.call("replay", () -> {
                 try (KernelLibrary library = KernelLibrary.open();

@@ -164,6 +164,7 @@ record Words(Language language) {
                             "node_lost",
                             "evaluator_lost",
                             "verifier_lost",
+                            "scorer_lost",
                             "step_differs",
                             "unit_failed",
                             "expelled",

@@ -14,6 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -23,6 +24,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.copy.RunCopies;
+import org.steelworks.ops.jobs.eval.EvalHost;
 
 /**
  * Owns the worker slots of a node: waits until the processes of an earlier life of the node are gone, then starts one
@@ -190,6 +192,11 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         if (status.pid() != 0 && (before == null || before.pid() != status.pid())) {
             pids.started(status.worker().slot(), status.pid());
         }
+        getContext()
+                .getSystem()
+                .eventStream()
+                .tell(new EventStream.Publish<>(new EvalHost.SlotUse(
+                        status.worker().slot(), !status.run().isEmpty())));
         watcher.accept(status);
         return this;
     }

@@ -1,0 +1,246 @@
+package org.steelworks.ops.jobs.eval;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.jobs.copy.RunFilesHost;
+import org.steelworks.ops.jobs.eval.ProcessPool.One;
+import org.steelworks.ops.jobs.files.RunNews;
+import org.steelworks.ops.jobs.finetune.ReferencePass;
+import org.steelworks.ops.jobs.finetune.ReferenceScorer;
+import org.steelworks.ops.jobs.finetune.ScoreFile;
+
+/**
+ * Has processes on the GPU nodes score the pairs of a DPO run. Each pair has a pass of its own, and all processes have the same weights
+ * and fingerprint. So the scores do not depend on which process computes them.
+ */
+public final class ReferenceJob extends ProcessPoolJob {
+    private static final String TASK = "pairs";
+
+    private final ReferencePass.Pairs pairs;
+    private final CompletableFuture<ReferencePass.Scored> result;
+    private final int pairBytes;
+    private final ScoreFile scores;
+    /** The present order of each process, with its tokens. */
+    private final Map<String, String> tokens = new HashMap<>();
+
+    // null until the first process is ready
+    private Digest128 key;
+    private SampleTracker tracker;
+
+    /** Starts the pass, and reports its progress as the reason why the run waits. Stopping the actor cancels {@code result}. */
+    public static Behavior<RunUpdate> launch(
+            RunRequest run,
+            ReferencePass.Pairs pairs,
+            Consumer<RunNews> watcher,
+            Clock clock,
+            CompletableFuture<ReferencePass.Scored> result) {
+        return Behaviors.setup(context -> {
+            Behavior<RunCommand> job = ProcessPoolJob.launch(
+                    run.withReplyTo(context.getSelf()),
+                    watcher,
+                    clock,
+                    beginning -> new ReferenceJob(beginning, pairs, result));
+            context.watchWith(
+                    context.spawn(job, "job", DispatcherSelector.blocking()),
+                    new RunUpdate.Failed(0, "the reference pass crashed: see the node's log, then resume the run"));
+            return Behaviors.receive(RunUpdate.class)
+                    .onAnyMessage(update -> relay(update, run.replyTo(), result))
+                    .onSignal(PostStop.class, stopped -> {
+                        result.cancel(false);
+                        return Behaviors.same();
+                    })
+                    .build();
+        });
+    }
+
+    private static Behavior<RunUpdate> relay(
+            RunUpdate update, ActorRef<RunUpdate> scheduler, CompletableFuture<?> result) {
+        if (update instanceof RunUpdate.Cleaned at) {
+            scheduler.tell(new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(at.unitsDone(), at.unitsTotal())));
+        } else if (update instanceof RunUpdate.Waiting) {
+            scheduler.tell(update);
+        } else {
+            scheduler.tell(new RunUpdate.Waiting(Reason.NONE));
+            if (update instanceof RunUpdate.Failed failed) {
+                result.completeExceptionally(new IOException(failed.reason()));
+            }
+            return Behaviors.stopped();
+        }
+        return Behaviors.same();
+    }
+
+    private ReferenceJob(Beginning beginning, ReferencePass.Pairs pairs, CompletableFuture<ReferencePass.Scored> result)
+            throws IOException {
+        super(beginning, "scorer");
+        this.pairs = pairs;
+        this.result = result;
+        this.pairBytes = Math.toIntExact(Files.size(pairs.file()) / pairs.count());
+        this.scores = new ScoreFile(pairs.scores());
+        // a new name for each pass, so that no node uses its copy of an earlier model
+        RunId source = new RunId("reference-" + UUID.randomUUID());
+        String model = pairs.model().toString();
+        getContext()
+                .spawn(
+                        RunFilesHost.create(source, pairs.file().getParent(), model),
+                        "files",
+                        DispatcherSelector.blocking());
+        hire(new ReferenceWork(
+                source.value(),
+                model,
+                ReferenceScorer.Settings.of(request.recipe().spec()),
+                pairBytes)::write);
+        findHosts();
+    }
+
+    @Override
+    int mostProcesses() {
+        return Math.max(1, request.workers());
+    }
+
+    @Override
+    void onReady(One one, String about) throws IOException {
+        Digest128 offered =
+                Digest128.combine(List.of(pairs.digest(), Digest128.of(StandardCharsets.UTF_8.encode(about))));
+        if (key == null) {
+            key = offered;
+            BitSet saved = new BitSet();
+            for (int pair = 0; pair < Math.toIntExact(pairs.count()); pair++) {
+                saved.set(pair, scores.get(pair, key).isPresent());
+            }
+            tracker = new SampleTracker(
+                    Map.of(TASK, pairs.count()), Map.of(), mostProcesses(), (task, pair) -> saved.get(pair.intValue()));
+        }
+        if (key.equals(offered)) {
+            joined(one, ReasonCode.SCORING_PAIRS.of(done(), pairs.count()));
+            endIfDone();
+        } else {
+            refused(
+                    one,
+                    "the node's fingerprint or reference model differs from that of the scores so far;"
+                            + " to start again with it, stop and resume the run");
+        }
+    }
+
+    @Override
+    void onAnswered(One one, EvalProtocol.Answered answer) throws IOException {
+        if (tracker.answered(one.name(), answer.sample()).isPresent()) {
+            scores.put(answer.sample(), key, ReferenceWork.scores(answer.line()));
+            progressed();
+            order(one);
+            endIfDone();
+        }
+    }
+
+    private void endIfDone() {
+        if (done() == pairs.count()) {
+            end(new RunUpdate.Finished(done()));
+        }
+    }
+
+    @Override
+    void onEnd(RunUpdate update, boolean goesOn) {
+        if (update instanceof RunUpdate.Finished) {
+            result.complete(new ReferencePass.Scored(pairs, key));
+        }
+    }
+
+    @Override
+    void order(One one) {
+        tracker.deal(one.name())
+                .ifPresent(slice -> guarded(() -> {
+                    tokens.put(one.name(), read(slice));
+                    assign(one, owed(one).orElseThrow());
+                }));
+    }
+
+    private String read(SampleTracker.Slice slice) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) (slice.to() - slice.from()) * pairBytes);
+        try (FileChannel file = FileChannel.open(pairs.file())) {
+            if (!Disk.read(file, bytes, slice.from() * pairBytes)) {
+                throw new IOException(pairs.file() + " is incomplete");
+            }
+        }
+        return Base64.getEncoder().encodeToString(bytes.array());
+    }
+
+    @Override
+    Optional<SampleTracker.Slice> owed(One one) {
+        return Optional.ofNullable(tokens.get(one.name())).flatMap(text -> tracker.owed(one.name())
+                .map(slice -> new SampleTracker.Slice(text, slice.from(), slice.to())));
+    }
+
+    @Override
+    int open() {
+        return tracker == null ? mostProcesses() : tracker.waiting();
+    }
+
+    @Override
+    void lost(One one) {
+        if (tokens.remove(one.name()) != null) {
+            tracker.lost(one.name());
+        }
+    }
+
+    /** Once a node has loaded the model, the pass waits for it, as a run waits for its workers. */
+    @Override
+    void impossible(String reason) {
+        if (tracker == null) {
+            fail("no node can score the DPO reference model: " + reason);
+        }
+    }
+
+    @Override
+    long done() {
+        return tracker == null ? 0 : tracker.done();
+    }
+
+    @Override
+    void tell() {
+        if (tracker != null) {
+            tell(
+                    done(),
+                    pairs.count(),
+                    ReasonCode.SCORING_PAIRS.of(done(), pairs.count()).english());
+        }
+    }
+
+    @Override
+    Reason full() {
+        return refusals().stream()
+                .sorted()
+                .findFirst()
+                .map(why -> ReasonCode.SCORING_WAITS.of().with(Reason.plain(why)))
+                .orElse(ReasonCode.SCORING_WAITS.of());
+    }
+
+    @Override
+    void close() throws IOException {
+        scores.close();
+    }
+}
