@@ -18,6 +18,7 @@
     <dependency><groupId>org.steelworks</groupId><artifactId>gpu-actors</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>eval</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-toml</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-typed_2.13</artifactId></dependency>
     <!-- No code uses sharding, but nodes of earlier releases compare one of its settings when a node joins them. -->

@@ -177,7 +177,7 @@ public final class LanguageModel implements AutoCloseable {
         }
         DeviceThread device = size.paged()
                 ? DeviceThread.startWithoutLibtorch(MOST_WAITING)
-                : DeviceThread.start(new DeviceSettings(on.threads(), MOST_WAITING));
+                : DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), MOST_WAITING));
         LanguageModel model = new LanguageModel(name, size, List.copyOf(all), tokenizer, device);
         model.open(weights, on);
         return model;

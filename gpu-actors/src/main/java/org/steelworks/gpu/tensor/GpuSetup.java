@@ -60,6 +60,11 @@ public record GpuSetup(State state, int count, String name, String problem) {
 
     /** Asks the driver. */
     public static GpuSetup here() {
+        return with(Build.here());
+    }
+
+    /** The state that this machine would have with that build. */
+    public static GpuSetup with(Build build) {
         String visible = System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "all");
         if (visible.isBlank() || visible.startsWith("-")) {
             return new GpuSetup(State.NO_GPU, 0, "", "CUDA_VISIBLE_DEVICES hides all GPUs; unset it");
@@ -74,7 +79,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
                     CudaDriver.deviceName(),
                     CudaDriver.capability(),
                     CudaDriver.driverVersion(),
-                    Build.here());
+                    build);
         } catch (DeviceMissingException e) {
             return withoutDriver(e.getMessage(), true);
         }

@@ -28,9 +28,9 @@ public final class Libtorch {
         }
     }
 
-    /** Whether this process has loaded another build than work on that device takes. */
+    /** Whether this process is bound to another build than work on that device takes. */
     public static synchronized boolean needsNewProcess(Placement placement) {
-        return LOADED.get() && INSTALLED_CHOSEN.get() != takesInstalled(placement);
+        return (LOADED.get() || INSTALLED_CHOSEN.get()) && INSTALLED_CHOSEN.get() != takesInstalled(placement);
     }
 
     private static boolean takesInstalled(Placement placement) {

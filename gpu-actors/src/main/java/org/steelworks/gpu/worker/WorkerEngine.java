@@ -26,12 +26,13 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.MemoryRule;
 import org.steelworks.gpu.tensor.DeviceFault;
+import org.steelworks.gpu.tensor.Libtorch;
+import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 
 /**
@@ -52,9 +53,11 @@ public final class WorkerEngine implements AutoCloseable {
     private final CoordinatorLink voice;
     private final Consumer<Throwable> fatal;
     private final DeviceThread device;
-    private final KernelLibrary library;
     private final AgentLoop loop;
     private final DataPlane plane;
+    /** Null until libtorch is loaded. Device thread only. */
+    private KernelLibrary library;
+
     private StepEngine engine;
     private SnapshotWriter snapshots;
     private RunDevice work;
@@ -65,7 +68,7 @@ public final class WorkerEngine implements AutoCloseable {
     private long tickedNs;
     private long offeredNs;
 
-    /** Starts libtorch and connects to the node's media driver; takes a second or two. */
+    /** Connects to the node's media driver, and loads libtorch unless the first run decides which build. */
     public WorkerEngine(
             WorkerSettings settings,
             AeronSettings aeron,
@@ -77,8 +80,10 @@ public final class WorkerEngine implements AutoCloseable {
         this.parts = parts;
         this.voice = voice;
         this.fatal = fatal;
-        this.device = DeviceThread.start(new DeviceSettings(settings.threads(), DEVICE_QUEUE));
-        this.library = device.call("load kernels", KernelLibrary::open);
+        this.device = DeviceThread.startWithoutLibtorch(DEVICE_QUEUE);
+        if (!Libtorch.dependsOnDevice()) {
+            device.call("load kernels", () -> kernels(Placement.HOST));
+        }
         this.loop = new AgentLoop(aeron.idleStrategy(), fatal);
         this.plane = DataPlane.openForWorker(new DataPlaneContext(
                 aeron,
@@ -110,7 +115,9 @@ public final class WorkerEngine implements AutoCloseable {
 
     /** Says what was counted since the start, once the device has a moment; any thread. */
     public void count() {
-        var unused = device.submit("count tensors", () -> library.memory().openTensors())
+        var unused = device.submit(
+                        "count tensors",
+                        () -> library == null ? 0 : library.memory().openTensors())
                 .thenAccept(open -> voice.say(new WorkerProtocol.Counted(
                         ProcessHandle.current().pid(), plane.counters().refused(FrameRefusal.STALE), open)));
     }
@@ -172,7 +179,21 @@ public final class WorkerEngine implements AutoCloseable {
         }
     }
 
+    /** The host's kernels, in the build of libtorch that a run on that device takes. */
+    private KernelLibrary kernels(Placement placement) {
+        if (Libtorch.needsNewProcess(placement)) {
+            throw new OtherLibtorchNeeded(placement.device());
+        }
+        if (library == null) {
+            Libtorch.choose(placement);
+            DeviceThread.loadLibtorch(settings.threads());
+            library = KernelLibrary.open();
+        }
+        return library;
+    }
+
     private Opened open(RunSetup setup) {
+        KernelLibrary host = kernels(Placement.of(setup.train().device()));
         Reason refusal = MemoryRule.refusal(
                 ParameterTable.of(setup.model()),
                 setup.train(),
@@ -187,8 +208,8 @@ public final class WorkerEngine implements AutoCloseable {
         // the gradients of the run before
         plane.reclaimMemory();
         DeviceThread.useThreads(setup.threadsOn(settings.threads()));
-        RunDevice work = RunDevice.open(
-                library, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.judge(setup));
+        RunDevice work =
+                RunDevice.open(host, setup, new CountedSource(parts.source(setup)), plane.memory(), parts.judge(setup));
         try {
             double peakFlops = work.peakFlops();
             work.reserve();
@@ -201,7 +222,8 @@ public final class WorkerEngine implements AutoCloseable {
 
     private void opened(RunSetup setup, Member member, Opened opened, Throwable error) {
         Optional<DeviceFault> fault = DeviceFault.of(error);
-        if (fault.isPresent() && !fault.get().outOfMemory()) {
+        if (error instanceof OtherLibtorchNeeded
+                || (fault.isPresent() && !fault.get().outOfMemory())) {
             fatal.accept(error);
             return;
         }

@@ -22,6 +22,7 @@ import org.steelworks.ops.cli.client.UploadsCommand;
 import org.steelworks.ops.cli.cluster.BackupCommand;
 import org.steelworks.ops.cli.cluster.CertCommand;
 import org.steelworks.ops.cli.cluster.DoctorCommand;
+import org.steelworks.ops.cli.cluster.GpuCommand;
 import org.steelworks.ops.cli.cluster.HostsCommand;
 import org.steelworks.ops.cli.cluster.NodeCommand;
 import org.steelworks.ops.cli.cluster.RestoreCommand;
@@ -69,6 +70,7 @@ final class Subcommands {
         classes.put("quickstart", QuickstartCommand.class);
         classes.put("finetune", FinetuneCommand.class);
         classes.put("doctor", DoctorCommand.class);
+        classes.put("gpu", GpuCommand.class);
         classes.put("plan", PlanCommand.class);
         classes.put("prepare", PrepareCommand.class);
         classes.put("convert", ConvertCommand.class);

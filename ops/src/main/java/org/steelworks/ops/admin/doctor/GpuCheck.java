@@ -57,7 +57,7 @@ public final class GpuCheck {
         ProductVersion version = ProductVersion.read();
         check.report.put("steelworks", version.product()).put("build", version.build());
         check.report.put("java", Runtime.version().toString()).put("linux", System.getProperty("os.version"));
-        try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
+        try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             thread.call("check the GPU", () -> {
                 try (KernelLibrary cpu = KernelLibrary.open();
                         KernelLibrary gpu = KernelLibrary.open(Placement.CUDA)) {

@@ -15,6 +15,7 @@ import org.steelworks.gpu.kernel.DeviceFacts;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.jobs.machine.ByteSize;
 import org.steelworks.ops.jobs.machine.CudaDevices;
@@ -29,10 +30,7 @@ public final class MachineCheck {
     private static final long LITTLE_SHARED_MEMORY = GIB / 4;
     private static final long LITTLE_DISK = 5 * GIB;
     private static final int PORT = 7600;
-    static final String CUDA_ADVICE =
-            "install PyTorch 2.7.1 for CUDA 12.8, set  PYTORCH_LIBRARY_PATH  to its torch/lib folder and"
-                    + "  PYTORCH_FLAVOR=cu128,  and have  libcudart.so  in LD_LIBRARY_PATH: a link to the package's"
-                    + " libcudart.so.12 (docs/guides/gpu.md)";
+    static final String CUDA_ADVICE = "see \"Set up\" in docs/guides/gpu.md";
 
     static final String LIBTORCH_ADVICE =
             "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
@@ -115,7 +113,7 @@ public final class MachineCheck {
     }
 
     private static Finding libtorch() {
-        try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
+        try (DeviceThread device = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             Map<String, String> facts = device.call("facts", () -> {
                 try (KernelLibrary library = KernelLibrary.open()) {
                     return DeviceFacts.items(library);
@@ -134,12 +132,19 @@ public final class MachineCheck {
     }
 
     private static Finding devices() {
-        int count = CudaDevices.here().names().size();
+        GpuSetup setup = GpuSetup.here();
+        if (!setup.ready() && setup.state() != GpuSetup.State.NO_GPU) {
+            return Finding.warning(
+                    "gpu",
+                    (setup.name().isEmpty() ? "an NVIDIA device" : setup.name()) + ", not usable",
+                    setup.problem());
+        }
+        int count = setup.ready() ? setup.count() : CudaDevices.here().names().size();
         if (count == 0) {
             return new Finding("gpu", Finding.State.OK, "no NVIDIA device; train.device must be cpu", "");
         }
         String found = count + " NVIDIA device" + (count == 1 ? "" : "s");
-        try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
+        try (DeviceThread device = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             Map<String, String> facts = device.call("facts", () -> {
                 try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
                     return DeviceFacts.items(library);

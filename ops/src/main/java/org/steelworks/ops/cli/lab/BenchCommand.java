@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.lab.bench.Baseline;
@@ -198,6 +199,9 @@ public final class BenchCommand implements Runnable {
                             description = "Timed steps per run, after one warm-up step (default: ${DEFAULT-VALUE}).")
                     int steps)
             throws IOException {
+        if (device.equals("cpu")) {
+            GpuSetup.here().cpuNotice("add --device cuda").ifPresent(pairing::progress);
+        }
         int each = workers > 1 ? 1 : threads;
         TrainBench bench = new TrainBench(
                 BenchPairs.home().resolve("steel"), shape.model(), precision, device, workers, each, steps);

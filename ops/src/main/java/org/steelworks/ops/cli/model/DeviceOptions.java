@@ -3,9 +3,13 @@ package org.steelworks.ops.cli.model;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** What a command computes on, in its own process. */
 final class DeviceOptions {
@@ -21,12 +25,23 @@ final class DeviceOptions {
             description = "Number of compute threads (default: ${DEFAULT-VALUE}).")
     private int threads = 1;
 
+    @Spec
+    private CommandSpec mixin;
+
+    private boolean announced;
+
     /** In fp32. */
     ModelDevice chosen() {
         return chosen(TrainSpec.Precision.FP32);
     }
 
     ModelDevice chosen(TrainSpec.Precision precision) {
+        if (!announced && device.equals(TrainSpec.Device.CPU.key())) {
+            announced = true;
+            GpuSetup.here().cpuNotice("add --device cuda").ifPresent(line -> Invocation.of(
+                            mixin.commandLine().getCommandSpec())
+                    .note(line));
+        }
         return Keyed.find(TrainSpec.Device.class, device)
                 .map(known -> new ModelDevice(Placement.of(known), threads, precision))
                 .orElseThrow(

@@ -105,7 +105,7 @@ public final class LogitsCommand implements Callable<Integer> {
         }
         List<HostTensor> results = new ArrayList<>();
         try (ModelFolder folder = ModelFolder.open(model);
-                DeviceThread thread = DeviceThread.start(new DeviceSettings(on.threads(), 1))) {
+                DeviceThread thread = DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), 1))) {
             check(folder.spec(), ids);
             FlatVectors weights = folder.weights();
             thread.call("logits", () -> {

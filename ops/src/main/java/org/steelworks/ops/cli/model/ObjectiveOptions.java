@@ -87,7 +87,7 @@ final class ObjectiveOptions {
         UpdateRows rows = rows(objective.kind(), in);
         try (ModelFolder folder = ModelFolder.open(model);
                 ModelFolder other = ModelFolder.open(reference == null ? model : reference);
-                DeviceThread thread = DeviceThread.start(new DeviceSettings(on.threads(), 1))) {
+                DeviceThread thread = DeviceThread.start(on.placement(), new DeviceSettings(on.threads(), 1))) {
             LogitsCommand.checkLength(in, folder.spec(), rows.batch().length());
             LogitsCommand.checkLength(in, other.spec(), rows.batch().length());
             FlatVectors weights = folder.weights();

@@ -21,7 +21,7 @@ final class DeviceCheck {
 
     /** @throws DeviceMissingException without a GPU that supports the run's model and precision */
     static GpuBudget requireGpu(RunSpec run) {
-        try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
+        try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             return thread.call("look for the device", () -> {
                 try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
                     new SteelDecoder(

@@ -12,6 +12,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
@@ -59,6 +60,7 @@ public final class LocalTraining {
     private NewChapter chapter;
 
     private boolean succeeded;
+    private boolean announcedCpu;
 
     /** What the options change in the recipe. */
     public List<String> overrides() {
@@ -89,6 +91,15 @@ public final class LocalTraining {
      * @throws DeviceMissingException when this machine has no device as the recipe wants
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+        // A command with --device has already said which device it uses.
+        if (!announcedCpu
+                && recipe.spec().train().device() == TrainSpec.Device.CPU
+                && command.findOption("--device") == null) {
+            announcedCpu = true;
+            GpuSetup.here()
+                    .cpuNotice("start a new run with --set train.device=cuda")
+                    .ifPresent(Invocation.of(command)::note);
+        }
         S3Arguments.fetchForRun(command, recipe.spec(), folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);

@@ -29,9 +29,16 @@ final class BlobDownload {
     /** In stall times: longer than all attempts of a process that is alive, and than its check of the checksum. */
     private static final int LOCK_PATIENCE = 20;
 
+    /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
+    interface Content {
+        Response from(long offset) throws HubException, Transient;
+    }
+
     private final HubSettings settings;
-    private final RemoteCommit commit;
-    private final CachedRepository cache;
+    private final HubHttp http;
+    private final Content content;
+    private final Path blob;
+    private final Path lockFile;
     private final RemoteFile file;
     private final HubProgress progress;
     private final LongConsumer written;
@@ -41,25 +48,29 @@ final class BlobDownload {
     /** @param written hears how many of the file's bytes are on the disk */
     BlobDownload(
             HubSettings settings,
-            RemoteCommit commit,
-            CachedRepository cache,
+            HubHttp http,
+            Content content,
+            Path blob,
+            Path lockFile,
             RemoteFile file,
             HubProgress progress,
             LongConsumer written) {
         this.settings = settings;
-        this.commit = commit;
-        this.cache = cache;
+        this.http = http;
+        this.content = content;
+        this.blob = blob;
+        this.lockFile = lockFile;
         this.file = file;
         this.progress = progress;
         this.written = written;
-        this.partials = new PartialFiles(cache.blob(file));
+        this.partials = new PartialFiles(blob);
     }
 
     /** @throws IOException a {@link HubException} for a failure of the hub, any other for one of the disk */
     void run() throws IOException {
         BlobLock lock = lock();
         try (lock) {
-            for (boolean first = true; !cache.hasBlob(file); first = false) {
+            for (boolean first = true; !file.isAt(blob); first = false) {
                 partial = partials.resume();
                 if (first) {
                     // Only once, so that two downloads without a working lock cannot keep deleting each other's files.
@@ -74,7 +85,7 @@ final class BlobDownload {
                     }
                 }
             }
-            partials.deleteExcept(cache.blob(file));
+            partials.deleteExcept(blob);
         }
     }
 
@@ -83,7 +94,7 @@ final class BlobDownload {
         for (int attempt = 0; attempt < 2; attempt++) {
             transfer();
             if (verified()) {
-                Files.move(partial, cache.blob(file), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(partial, blob, StandardCopyOption.ATOMIC_MOVE);
                 return;
             }
             Files.write(partial, new byte[0]);
@@ -91,15 +102,16 @@ final class BlobDownload {
         Files.delete(partial);
         throw new HubException(
                 HubException.Kind.FAILED,
-                file.name() + " arrived twice with another size or checksum than the hub states, and was discarded",
-                "check the proxy, or set HF_ENDPOINT to another hub");
+                file.name() + " arrived twice with another size or checksum than expected, and was discarded",
+                "check the proxy, or set " + http.origin().variable() + " to another "
+                        + http.origin().kind());
     }
 
     private BlobLock lock() throws IOException {
         long seen = -1;
         long seenNs = 0;
         while (true) {
-            Optional<BlobLock> lock = BlobLock.tryTake(cache.lock(file));
+            Optional<BlobLock> lock = BlobLock.tryTake(lockFile);
             if (lock.isPresent()) {
                 return lock.get();
             }
@@ -114,7 +126,7 @@ final class BlobDownload {
             } else if (System.nanoTime() - seenNs > settings.stall().toNanos() * LOCK_PATIENCE) {
                 throw new HubException(
                         HubException.Kind.FAILED,
-                        "another process holds " + cache.lock(file) + " and makes no progress with " + file.name(),
+                        "another process holds " + lockFile + " and makes no progress with " + file.name(),
                         "end that process and run the command again");
             }
             Retries.pause(LOCK_POLL);
@@ -143,12 +155,12 @@ final class BlobDownload {
     /** Reads one response into the file. */
     private void receive(FileChannel out) throws IOException, Transient {
         long at = out.size();
-        try (Response response = commit.content(file.name(), at)) {
+        try (Response response = content.from(at)) {
             if (response.status() == 200) {
                 at = 0;
             } else if (!response.header("Content-Range").startsWith("bytes " + at + "-")) {
                 out.truncate(0);
-                throw commit.broken(file.name(), new IOException("the server sent another range"));
+                throw http.broken(file.name(), new IOException("the server sent another range"));
             }
             out.truncate(at).position(at);
             byte[] buffer = new byte[BUFFER_BYTES];
@@ -172,7 +184,7 @@ final class BlobDownload {
             }
             return count;
         } catch (IOException e) {
-            throw commit.broken(file.name(), e);
+            throw http.broken(file.name(), e);
         }
     }
 

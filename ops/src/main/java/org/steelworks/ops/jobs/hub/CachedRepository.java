@@ -58,7 +58,7 @@ final class CachedRepository {
     }
 
     boolean hasBlob(RemoteFile file) {
-        return Files.isRegularFile(blob(file)) && blob(file).toFile().length() == file.size();
+        return file.isAt(blob(file));
     }
 
     /** The commit that a name stood for when the hub was last asked. */

@@ -192,7 +192,15 @@ public final class Hub implements HubModels {
         long done = 0;
         for (RemoteFile file : blobs) {
             long before = done;
-            new BlobDownload(settings, commit, cache, file, progress, at -> progress.bytes(model, before + at, total))
+            new BlobDownload(
+                            settings,
+                            commit.http(),
+                            from -> commit.content(file.name(), from),
+                            cache.blob(file),
+                            cache.lock(file),
+                            file,
+                            progress,
+                            at -> progress.bytes(model, before + at, total))
                     .run();
             done += file.size();
         }

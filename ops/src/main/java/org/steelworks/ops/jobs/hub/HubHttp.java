@@ -18,7 +18,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 
 /**
- * Single requests to a hub. It follows redirects itself, so that the token goes only to the scheme, host and port of the
+ * Single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the scheme, host and port of the
  * endpoint. It uses {@link HttpURLConnection}, because Java's newer client cannot limit the silence within a body.
  * Not thread-safe.
  */
@@ -63,14 +63,14 @@ final class HubHttp {
 
     private final HubSettings settings;
     private final URI endpoint;
-    private final Optional<String> token;
+    private final Origin origin;
     private SSLSocketFactory sockets;
     private boolean answered;
 
-    HubHttp(HubSettings settings) throws HubException {
+    HubHttp(HubSettings settings, Origin origin) {
         this.settings = settings;
-        this.endpoint = settings.endpoint();
-        this.token = settings.token();
+        this.endpoint = origin.address();
+        this.origin = origin;
     }
 
     static boolean isHttp(URI address) {
@@ -90,8 +90,22 @@ final class HubHttp {
         return address.getHost() + (address.getPort() < 0 ? "" : ":" + address.getPort());
     }
 
+    Origin origin() {
+        return origin;
+    }
+
+    /** The connection broke while {@code what} was read. */
+    Transient broken(String what, IOException e) {
+        return new Transient(
+                new HubException(
+                        Kind.FAILED,
+                        "the connection to " + hub() + " broke during the download of " + what + " (" + cause(e) + ")",
+                        "run the command again to resume it, or set " + origin.variable() + " to a mirror"),
+                Duration.ZERO);
+    }
+
     boolean hasToken() {
-        return token.isPresent();
+        return origin.authorization().isPresent();
     }
 
     /**
@@ -102,7 +116,11 @@ final class HubHttp {
      * @return a response with any status but 408, 429 and 5xx
      */
     Response send(String method, String path, long from) throws HubException, Transient {
-        URI address = URI.create(endpoint + path);
+        return send(method, URI.create(endpoint + path), from);
+    }
+
+    Response send(String method, URI first, long from) throws HubException, Transient {
+        URI address = first;
         for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
             Response response = sendOnce(method, address, from);
             boolean described = method.equals("HEAD")
@@ -132,7 +150,7 @@ final class HubHttp {
 
     private HubException badRedirect() {
         return new HubException(
-                Kind.FAILED, hub() + " redirects in a circle or to an invalid address", "check HF_ENDPOINT");
+                Kind.FAILED, hub() + " redirects in a circle or to an invalid address", "check " + origin.variable());
     }
 
     private Response sendOnce(String method, URI address, long from) throws HubException, Transient {
@@ -168,8 +186,8 @@ final class HubHttp {
             }
             HubException failure = new HubException(
                     answered ? Kind.FAILED : Kind.NOT_FOUND,
-                    "the hub cannot be reached at " + where + " (" + cause(e) + ")",
-                    "check the name, the network and the proxy settings, or set HF_ENDPOINT to a mirror");
+                    "the " + origin.kind() + " cannot be reached at " + where + " (" + cause(e) + ")",
+                    "check the name, the network and the proxy settings, or set " + origin.variable() + " to a mirror");
             // a machine without a network is told so at once
             if (!answered && (!connected || e instanceof SocketTimeoutException)) {
                 throw e instanceof UnknownHostException ? failure : failure.asTemporary();
@@ -215,8 +233,9 @@ final class HubHttp {
         boolean own = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
                 && address.getHost().equalsIgnoreCase(endpoint.getHost())
                 && port(address) == port(endpoint);
-        if (own && token.isPresent()) {
-            connection.setRequestProperty("Authorization", "Bearer " + token.get());
+        if (own && hasToken()) {
+            connection.setRequestProperty(
+                    "Authorization", origin.authorization().orElseThrow());
         }
         return connection;
     }
@@ -235,14 +254,11 @@ final class HubHttp {
                             ? new HubException(
                                     Kind.FAILED,
                                     host(address) + " limits the rate of requests (HTTP 429)",
-                                    later
-                                            + (hasToken()
-                                                    ? ""
-                                                    : ", or " + settings.tokenAdvice() + " for a higher limit"))
+                                    later + origin.higherLimit())
                             : new HubException(
                                     Kind.FAILED,
                                     host(address) + " is not available (HTTP " + status + ")",
-                                    later + ", or set HF_ENDPOINT to a mirror"),
+                                    later + ", or set " + origin.variable() + " to a mirror"),
                     wait);
         }
     }

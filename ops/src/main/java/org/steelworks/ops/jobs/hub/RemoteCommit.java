@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -39,7 +38,7 @@ final class RemoteCommit {
      * @param patient whether this first request is repeated after a transient failure
      */
     RemoteCommit(HubSettings settings, HubName asked, boolean patient, HubProgress progress) throws HubException {
-        this.http = new HubHttp(settings);
+        this.http = new HubHttp(settings, Origin.ofHub(settings));
         this.settings = settings;
         this.progress = progress;
         this.name = asked;
@@ -164,20 +163,13 @@ final class RemoteCommit {
             } catch (JsonProcessingException e) {
                 throw notAHub();
             } catch (IOException e) {
-                throw broken("the list of files", e);
+                throw http.broken("the list of files", e);
             }
         }
     }
 
-    /** The connection broke while {@code what} was read. */
-    Transient broken(String what, IOException e) {
-        return new Transient(
-                new HubException(
-                        Kind.FAILED,
-                        "the connection to " + http.hub() + " broke during the download of " + what + " ("
-                                + HubHttp.cause(e) + ")",
-                        "run the command again to resume it, or set HF_ENDPOINT to a mirror"),
-                Duration.ZERO);
+    HubHttp http() {
+        return http;
     }
 
     private <T> T retried(Request<T> request) throws HubException {

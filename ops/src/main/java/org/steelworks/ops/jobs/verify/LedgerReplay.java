@@ -26,6 +26,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.jobs.data.RunData;
 import org.steelworks.ops.jobs.files.RunFolder;
@@ -153,7 +154,8 @@ public final class LedgerReplay {
             List<ReplayPlan.Part> parts = parts(run, from, to);
             Fingerprint last = parts.get(parts.size() - 1).chapter().fingerprint();
             RunSetup setup = run.setupOf(to).matching(last);
-            try (DeviceThread device = DeviceThread.start(new DeviceSettings(run.threads(last), 1))) {
+            try (DeviceThread device = DeviceThread.start(
+                    Placement.of(run.spec().train().device()), new DeviceSettings(run.threads(last), 1))) {
                 return new Sight(identity, device.call("look", () -> {
                     try (KernelLibrary host = KernelLibrary.open()) {
                         return RunDevice.fingerprint(host, setup);
@@ -179,7 +181,8 @@ public final class LedgerReplay {
         List<ReplayPlan.Part> parts = ReplayPlan.chapters(run.ledger().replayChapters(), from, to);
 
         try (RunData data = run.openData(listener::note);
-                DeviceThread device = DeviceThread.start(new DeviceSettings(1, 1))) {
+                DeviceThread device =
+                        DeviceThread.start(Placement.of(run.spec().train().device()), new DeviceSettings(1, 1))) {
             List<Start> starts = new ArrayList<>();
             for (ReplayPlan.Part part : parts) {
                 Start start = start(part, data.recipeDigest());

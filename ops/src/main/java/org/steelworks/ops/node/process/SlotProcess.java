@@ -230,6 +230,14 @@ final class SlotProcess {
             return;
         }
         timers.cancel(UP_TIMER);
+        if (ended.exitCode() == WorkerProcess.OTHER_LIBTORCH && wasUp()) {
+            // The process has not offered itself to its run, so the run loses nothing.
+            context.getLog().info("worker {} restarts to load another build of libtorch", worker);
+            up = null;
+            processActor = null;
+            start();
+            return;
+        }
         boolean wasUp = wasUp();
         Reason why = process.describe(ended.exitCode(), killedBecause);
         long life = process.lifeMs(System.nanoTime());

@@ -122,6 +122,9 @@ public final class WorkerProcess {
     /** Exit code of a process whose node let it down, as by a media driver that was held up. */
     public static final int NODE_LOST = 75;
 
+    /** Exit code of a process that is replaced because its next run takes another build of libtorch. It is no failure. */
+    public static final int OTHER_LIBTORCH = 77;
+
     /** Whether a process with this exit code ended by a fault of its own. */
     static boolean byItself(int exitCode) {
         return exitCode != NODE_LOST

@@ -25,6 +25,7 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceFault;
+import org.steelworks.gpu.worker.OtherLibtorchNeeded;
 import org.steelworks.gpu.worker.WorkerEngine;
 import org.steelworks.gpu.worker.WorkerParts;
 import org.steelworks.ops.jobs.finetune.AnswerJudge;
@@ -129,6 +130,10 @@ public final class WorkerMain {
 
     /** Whatever leaves the engine in doubt ends the process at once; the node starts it again. */
     private static void fail(Throwable cause) {
+        if (cause instanceof OtherLibtorchNeeded) {
+            LOG.info("{}", cause.getMessage());
+            Runtime.getRuntime().halt(WorkerProcess.OTHER_LIBTORCH);
+        }
         LOG.error("this worker ends", cause);
         DeviceFault.of(cause).ifPresent(fault -> {
             System.err.println(WorkerProcess.GPU_FAULT_LINE + fault.text());

@@ -1,0 +1,52 @@
+package org.steelworks.ops.admin.cuda;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.steelworks.core.io.Disk;
+
+/**
+ * A Python package with native libraries.
+ *
+ * @param unpackedBytes of the files that {@link #unpack} writes
+ */
+public record Wheel(String name, long bytes, long unpackedBytes, String sha256) {
+    /** Libraries and licences. No such name leads out of the folder. */
+    private static final Pattern KEPT = Pattern.compile(
+            "(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*");
+
+    /** The packages that {@code steel gpu install} installs. */
+    public static List<Wheel> pinned() throws IOException {
+        try (InputStream in = Wheel.class.getResourceAsStream("wheels.txt")) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> !line.startsWith("#"))
+                    .map(line -> line.split(" "))
+                    .map(row -> new Wheel(row[0], Long.parseLong(row[1]), Long.parseLong(row[2]), row[3]))
+                    .toList();
+        }
+    }
+
+    /** Keeps the layout, because the libraries find each other by relative paths. */
+    void unpack(Path downloads, Path into) throws IOException {
+        try (ZipFile zip = new ZipFile(downloads.resolve(name).toFile())) {
+            for (ZipEntry entry : Collections.list(zip.entries())) {
+                if (KEPT.matcher(entry.getName()).matches()) {
+                    Path file = into.resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    try (InputStream in = zip.getInputStream(entry)) {
+                        Files.copy(in, file);
+                    }
+                    Disk.sync(file);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** Installs the CUDA build of libtorch. */
+package org.steelworks.ops.admin.cuda;

@@ -1,0 +1,127 @@
+package org.steelworks.ops.cli.cluster;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import org.steelworks.core.io.Disk;
+import org.steelworks.gpu.tensor.CudaInstallation;
+import org.steelworks.gpu.tensor.GpuSetup;
+import org.steelworks.ops.admin.cuda.CudaInstaller;
+import org.steelworks.ops.admin.cuda.IndexSettings;
+import org.steelworks.ops.admin.cuda.Wheel;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
+import org.steelworks.ops.jobs.hub.Hub;
+import org.steelworks.ops.jobs.hub.HubSettings;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code steel gpu}: sets up this machine's NVIDIA GPUs. */
+@Command(
+        name = "gpu",
+        description = "Set up this machine's NVIDIA GPUs.",
+        mixinStandardHelpOptions = true,
+        synopsisSubcommandLabel = "install")
+public final class GpuCommand implements Runnable {
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "missing subcommand: install");
+    }
+
+    @Command(
+            name = "install",
+            description = "Download and install libtorch for CUDA 12.6.",
+            mixinStandardHelpOptions = true,
+            footer = {
+                "",
+                "Uses the package mirror that is configured for pip or uv. Installs into STEEL_CUDA_DIR"
+                        + " (default: ~/.local/share/steelworks/cuda). Run it again to resume or repair an installation."
+            })
+    int install(
+            @Option(
+                            names = "--force",
+                            description = "Install even without a usable GPU, such as for a container image.")
+                    boolean force)
+            throws IOException {
+        CudaInstallation installation = CudaInstallation.ofProcess()
+                .filter(named -> !named.root().toString().matches(".*[:;].*"))
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE,
+                        "set " + CudaInstallation.VARIABLE + " to a folder without : or ; in its path"));
+        if (!force) {
+            requireUsableGpu();
+        }
+        CudaInstaller installer =
+                new CudaInstaller(installation, Wheel.pinned(), () -> Disk.freeBytes(installation.root()));
+        boolean intact = installer.isIntact();
+        if (!intact) {
+            try (Lines progress = new Lines(Invocation.of(spec))) {
+                installer.install(IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc")), progress);
+            }
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        out.println("The CUDA libraries are " + (intact ? "already" : "now") + " installed in " + installation.root());
+        out.println(
+                GpuSetup.Build.here() == GpuSetup.Build.INSTALLED
+                        ? "Test the GPU with: steel doctor --gpu"
+                        : "PYTORCH_LIBRARY_PATH overrides them. To use them, unset it and PYTORCH_FLAVOR.");
+        return 0;
+    }
+
+    private static void requireUsableGpu() {
+        if (!System.getProperty("os.arch").equals("amd64")) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, "the CUDA libraries are for x86-64 only; use the CPU on this machine");
+        }
+        GpuSetup afterwards = GpuSetup.with(GpuSetup.Build.INSTALLED);
+        if (!afterwards.ready()) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, afterwards.problem() + ", or add --force to install for another machine");
+        }
+    }
+
+    private static final class Lines implements CudaInstaller.Progress, AutoCloseable {
+        private final Invocation invocation;
+        private final ProgressLine downloading;
+        private ProgressLine unpacking;
+
+        Lines(Invocation invocation) {
+            this.invocation = invocation;
+            this.downloading = invocation.progress("downloading");
+        }
+
+        @Override
+        public void downloaded(long done, long total) {
+            downloading.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+        }
+
+        @Override
+        public void unpacked(long done, long total) {
+            if (unpacking == null) {
+                unpacking = invocation.progress("unpacking");
+            }
+            unpacking.show(done, total, Hub.size(done) + " of " + Hub.size(total));
+        }
+
+        @Override
+        public void note(String sentence) {
+            close();
+            invocation.note(sentence);
+        }
+
+        @Override
+        public void close() {
+            downloading.close();
+            if (unpacking != null) {
+                unpacking.close();
+            }
+        }
+    }
+}
