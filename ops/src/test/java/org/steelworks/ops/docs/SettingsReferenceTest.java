@@ -31,6 +31,9 @@ class SettingsReferenceTest {
         page.row(
                 "`STEEL_CLUSTER`, `STEEL_TOKEN`, `STEEL_CA`", "Address, token and CA certificate for cluster commands");
         page.row("`STEEL_API_KEY`", "The API key of `steel serve`");
+        page.row(
+                "`STEEL_CUDA_DIR`",
+                "The folder of `steel gpu install` (default: `steelworks/cuda` in `XDG_DATA_HOME` or `~/.local/share`)");
         page.row("`STEEL_JAVA_HOME`, `STEEL_JVM_FLAGS`", "The Java installation, and additional JVM flags");
         page.row("`HF_HOME`, `HF_TOKEN` and others", "[Model downloads](hub.md#settings)");
         for (String module : List.of("cluster-core", "ops")) {
