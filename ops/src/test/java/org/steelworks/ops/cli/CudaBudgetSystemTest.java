@@ -71,7 +71,7 @@ class CudaBudgetSystemTest {
                 model,
                 "--tasks=mmlu",
                 "--partial",
-                "--letters",
+                "--style=lm-eval",
                 "--few-shot=0",
                 "--data",
                 data,
