@@ -81,7 +81,6 @@ class CudaFinetuneSystemTest {
 
     /** Writes an export of 15 GiB. */
     @Test
-    @Tag("long")
     void eightBillionParametersFit() throws Exception {
         String said = finetune(0, largeModel(), "out", "--set=train.steps=2");
 
