@@ -350,7 +350,8 @@ class FeedAgentTest {
             shards.close();
         }
         assertThat(failures).isEmpty();
-        assertThat(agent.counters().get(Counter.READ)).isGreaterThan(20);
+        // Each round waits for one leaf. Stopping may cancel all the other reads.
+        assertThat(agent.counters().get(Counter.READ)).isGreaterThanOrEqualTo(20);
     }
 
     @Test
