@@ -82,6 +82,8 @@ class CudaFinetuneSystemTest {
     /** Writes an export of 15 GiB. */
     @Test
     void eightBillionParametersFit() throws Exception {
+        // Tests use only C1, which needs minutes for each digest of this model.
+        environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=4");
         String said = finetune(0, largeModel(), "out", "--set=train.steps=2");
 
         assertThat(said).contains("LoRA of rank 16", "in bf16-mixed", "  after:");
