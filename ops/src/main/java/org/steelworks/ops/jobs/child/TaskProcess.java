@@ -64,8 +64,12 @@ final class TaskProcess {
             flags.addAll(List.of("-Xmn" + youngMb + "m", "-Xms" + 2 * youngMb + "m"));
         }
         if (kind == ChildTask.Kind.REQUEST) {
-            // requests are short, and C2 would take a core from them
-            flags.add("-XX:TieredStopAtLevel=1");
+            // C2 would take a core from short requests. Long ones need it, for example to hash added shards.
+            flags.addAll(List.of(
+                    "-XX:Tier4InvocationThreshold=500000",
+                    "-XX:Tier4MinInvocationThreshold=60000",
+                    "-XX:Tier4CompileThreshold=1500000",
+                    "-XX:Tier4BackEdgeThreshold=4000000"));
         }
         int heapMb = (int) Math.min(Integer.MAX_VALUE, limits.memoryMb());
         child = ChildProcess.start(
