@@ -31,6 +31,12 @@ final class InputStamps {
         }
     }
 
+    /** Returns the digest of all inputs. */
+    String all() {
+        List<String> last = digests.get(digests.size() - 1);
+        return last.get(last.size() - 1);
+    }
+
     /** Empty if the inputs have no such place. */
     String upTo(ResumePoint point) {
         List<String> ofShare = point.process() < digests.size() ? digests.get(point.process()) : List.of();

@@ -71,6 +71,12 @@ public final class PackRun {
         }
     }
 
+    /** Returns a digest of the input files' names, sizes and times. */
+    public static String inputStamp(PackSpec spec) throws IOException {
+        InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
+        return new InputStamps(PackPlan.of(inputs.files(), spec.rules())).all();
+    }
+
     private PackReport pack(Consumer<PackProgress> listener) throws IOException {
         String options = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eos())
                 .toString());

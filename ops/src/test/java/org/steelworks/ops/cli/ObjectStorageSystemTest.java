@@ -83,6 +83,13 @@ class ObjectStorageSystemTest {
                         "1 rows were rejected",
                         local.replace(dir.toString(), bucket.toString()));
         assertSameFiles("shards");
+
+        proxy.fail(request -> request.path().endsWith(".bin"), 2, FaultyProxy.Fault.SLOW_DOWN);
+        steel.refused(pack.apply(bucket + "/changed"));
+        Files.writeString(dir.resolve("raw.jsonl"), "{\"text\": \"The input changed after the failed upload.\"}\n");
+        Steel.ok(pack.apply(dir.resolve("changed")));
+        steel.ok(pack.apply(bucket + "/changed"));
+        assertSameFiles("changed");
         assertThat(Steel.refused("prepare", "--in", dir, "--out", bucket)).contains("give a local path");
     }
 

@@ -128,20 +128,28 @@ public final class PackCommand implements Callable<Integer> {
         if (url.isPresent()) {
             packToS3(url.get());
         } else {
-            print(pack(out), out.toString());
+            print(pack(packSpec(out)), out.toString());
         }
         return 0;
     }
 
     /** The report is stored beside the shards until they are uploaded, so that a repeated command only has to finish the upload. */
     private void packToS3(S3Url url) throws IOException {
-        String command = List.of(
-                        Path.of("").toAbsolutePath(), in, tokenizer, block, blocksPerShard, compat, set, processes)
-                .toString();
+
         ObjectMapper mapper = new ObjectMapper();
         PackReport report;
         try (S3Output output = new S3Output(url);
                 S3Arguments.Progress progress = new S3Arguments.Progress(spec, "uploading")) {
+            PackSpec packSpec = packSpec(output.path());
+            String command = List.of(
+                            PackRun.inputStamp(packSpec),
+                            tokenizer.toAbsolutePath(),
+                            block,
+                            blocksPerShard,
+                            compat,
+                            set,
+                            processes)
+                    .toString();
             Path stored = Path.of(output.path() + ".report");
             if (output.claimFolder(command)) {
                 spec.commandLine()
@@ -153,7 +161,7 @@ public final class PackCommand implements Callable<Integer> {
                     // a kill left shards without a record of what made them
                     output.clear();
                 }
-                report = pack(output.path());
+                report = pack(packSpec);
                 Disk.sync(Files.write(stored, mapper.writeValueAsBytes(report)));
             }
             output.publishFolder(command, progress);
@@ -161,16 +169,18 @@ public final class PackCommand implements Callable<Integer> {
         print(report, url.toString());
     }
 
-    private PackReport pack(Path folder) throws IOException {
+    private PackSpec packSpec(Path folder) throws IOException {
         FieldRule fields = SourceSet.of(set).fields();
         PackRules rules = compat
                 ? new PackRules.Original(SourceSet.of(set), processes, ORIGINAL_GROUP_ROWS)
                 : new PackRules.Corrected(fields);
-        PackSpec wanted =
-                new PackSpec(S3Arguments.local(spec, in), tokenizer, folder, block, blocksPerShard, rules, threads);
+        return new PackSpec(S3Arguments.local(spec, in), tokenizer, folder, block, blocksPerShard, rules, threads);
+    }
+
+    private PackReport pack(PackSpec packSpec) throws IOException {
         try (ProgressLine progress = Invocation.of(spec).progress("packing")) {
             return PackRun.run(
-                    wanted,
+                    packSpec,
                     now -> progress.show(
                             now.bytesRead(),
                             now.bytesTotal(),
