@@ -7,6 +7,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -147,10 +148,22 @@ public final class ShardTrust {
 
     /** The steps that the run in a folder may have to roll back to. It needs the newest checkpoint up to each. */
     public static List<Long> rollbackSteps(Path dir) throws IOException {
-        ShardChecks checks = Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
+        ShardChecks checks = storedChecks(dir);
         return Stream.of(checks.fallback, checks.nextFallback, checks.trusted)
                 .filter(step -> step > 0)
                 .toList();
+    }
+
+    /** Returns a warning if the run in a folder may have read a damaged shard by this step. */
+    public static Optional<Reason> damageWarning(Path dir, long step) throws IOException {
+        ShardChecks checks = storedChecks(dir);
+        return checks.trusted == ShardChecks.NONE || step <= checks.trusted
+                ? Optional.empty()
+                : Optional.of(ReasonCode.SHARD_DOUBT.of(checks.trusted, checks.damagedFile));
+    }
+
+    private static ShardChecks storedChecks(Path dir) throws IOException {
+        return Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
     }
 
     /** Whether retention must keep the checkpoint of a step. Any thread. */

@@ -123,6 +123,7 @@ public final class MirrorRestore implements AutoCloseable {
             download.file(required(index, MirrorNames.LEDGER), staged);
             fetchFiles(index, download, skipped);
             long step = fetchCheckpoints(index, all, download, skipped);
+            ShardTrust.damageWarning(staged, step).ifPresent(skipped::add);
             listener.checkRun(staged);
             install(MirrorMark.restored(index, step));
             return Optional.of(ReasonCode.MIRROR_RESTORED.of(step, mirror.url()).with(Reason.all(skipped)));

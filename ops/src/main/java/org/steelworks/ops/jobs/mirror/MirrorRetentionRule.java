@@ -17,18 +17,30 @@ import org.steelworks.ops.jobs.mirror.MirrorIndex.StoredFile;
 final class MirrorRetentionRule {
     private MirrorRetentionRule() {}
 
+    /** Returns the last step on which two ledgers agree, given the steps that their chapters began after. */
+    static long lastSharedStep(List<Long> mirrored, List<Long> local) {
+        int shared = 0;
+        while (shared < Math.min(mirrored.size(), local.size())
+                && mirrored.get(shared).equals(local.get(shared))) {
+            shared++;
+        }
+        return Stream.concat(mirrored.stream().skip(shared), local.stream().skip(shared))
+                .min(Long::compare)
+                .orElse(Long.MAX_VALUE);
+    }
+
     /**
      * The checkpoints that stay.
      *
      * @param local the manifest digests of the folder's checkpoints, by step
      * @param withdrawn the steps that the run has set aside, or that a new chapter supersedes
-     * @param chapters the steps that chapters began after
+     * @param pinned the steps that chapters began after, and those that a rollback may need
      */
     static List<StoredCheckpoint> kept(
             List<StoredCheckpoint> stored,
             Map<Long, String> local,
             LongPredicate withdrawn,
-            List<Long> chapters,
+            List<Long> pinned,
             int keep,
             long keepEvery) {
         List<StoredCheckpoint> valid = stored.stream()
@@ -40,7 +52,7 @@ final class MirrorRetentionRule {
                                 .toList(),
                         keep,
                         step -> local.containsKey(step)
-                                || chapters.contains(step)
+                                || pinned.contains(step)
                                 || (keepEvery > 0 && step % keepEvery == 0))
                 .delete();
         return valid.stream().filter(one -> !old.contains(one.step())).toList();

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.ops.jobs.files.ShardTrust;
 import org.steelworks.ops.jobs.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.jobs.mirror.MirrorIndex.StoredFile;
 import org.steelworks.ops.jobs.mirror.MirrorStore.Version;
@@ -42,6 +43,9 @@ public final class MirrorWriter implements AutoCloseable {
     private final Set<String> lost = new HashSet<>();
 
     private boolean hasClaimed;
+
+    /** True once the mirrored ledger is known to be a prefix of the local one. */
+    private boolean ledgerMirrored;
     /** False while a failed update or an earlier writer may have left objects. */
     private boolean swept;
 
@@ -140,7 +144,8 @@ public final class MirrorWriter implements AutoCloseable {
             return OptionalLong.empty();
         }
         long ledgerBytes = logs.getOrDefault(MirrorNames.LEDGER, 0L);
-        List<Long> begun = newChapters(index, ledgerBytes);
+        List<Long> chapters = chapters(index, ledgerBytes);
+        long lastSharedStep = MirrorRetentionRule.lastSharedStep(index.chapters(), chapters);
 
         FileUploads uploads = new FileUploads(store, mirror.dir(), index, lost);
         List<StoredFile> files = MirrorRetentionRule.keptFiles(index.files(), uploads.files(logs), lost);
@@ -162,19 +167,19 @@ public final class MirrorWriter implements AutoCloseable {
             stored.removeIf(one -> one.step() == step);
             stored.add(uploads.checkpoint(step, held, intact.get()));
         }
-        LongPredicate withdrawn =
-                step -> checkpoints.isSetAside(step) || begun.stream().anyMatch(start -> step > start);
-        List<Long> chapters =
-                Stream.concat(index.chapters().stream(), begun.stream()).toList();
+        LongPredicate withdrawn = step -> checkpoints.isSetAside(step) || step > lastSharedStep;
+        List<Long> pinned = Stream.concat(chapters.stream(), ShardTrust.rollbackSteps(mirror.dir()).stream())
+                .toList();
         MirrorIndex next = index.next(
                 self,
                 files,
                 chapters,
-                MirrorRetentionRule.kept(stored, local, withdrawn, chapters, retention.keep(), retention.keepEvery()));
+                MirrorRetentionRule.kept(stored, local, withdrawn, pinned, retention.keep(), retention.keepEvery()));
         if (!store.commit(version, next)) {
             return OptionalLong.empty();
         }
         lost.clear();
+        ledgerMirrored = true;
         if (held != null) {
             mirrored.accept(missing.lastKey());
         }
@@ -182,13 +187,19 @@ public final class MirrorWriter implements AutoCloseable {
         return missing.size() > 1 ? OptionalLong.empty() : OptionalLong.of(next.newestStep());
     }
 
-    private List<Long> newChapters(MirrorIndex index, long ledgerBytes) throws IOException {
+    /** Returns the step after which each chapter of the local ledger begins. */
+    private List<Long> chapters(MirrorIndex index, long ledgerBytes) throws IOException {
         if (ledgerBytes < index.ledgerBytes()) {
             throw new IOException(
                     "the mirror has more steps than " + mirror.dir()
                             + ", and stays unchanged until the run has repeated them. To continue from the mirror instead, resume in an empty folder");
         }
-        return LogFiles.chapters(mirror.dir(), index.ledgerBytes(), ledgerBytes);
+        if (!ledgerMirrored) {
+            // A folder that had fewer steps than its mirror may have begun a chapter within the mirrored range.
+            return LogFiles.chapters(mirror.dir(), 0, ledgerBytes);
+        }
+        List<Long> added = LogFiles.chapters(mirror.dir(), index.ledgerBytes(), ledgerBytes);
+        return Stream.concat(index.chapters().stream(), added.stream()).toList();
     }
 
     private void sweep(MirrorIndex before, MirrorIndex index) throws IOException {

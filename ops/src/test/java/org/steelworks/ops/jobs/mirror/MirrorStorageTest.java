@@ -218,6 +218,39 @@ class MirrorStorageTest {
     }
 
     @Test
+    void aChapterOfAFolderWithFewerStepsWithdrawsTheMirrorsLaterCheckpoints() throws IOException {
+        byte[] ledgerAtStep100 = Files.readAllBytes(run.resolve("ledger.jsonl"));
+        save(run, 200);
+        catchUp(run);
+        Disk.delete(checkpoint(run, 200));
+        Files.write(run.resolve("ledger.jsonl"), ledgerAtStep100);
+        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
+        save(run, 110);
+
+        assertThat(catchUp(run)).isEqualTo(110);
+        assertThat(restore("second")).startsWith("step 110 was restored");
+    }
+
+    @Test
+    void aRollbackCheckpointStaysInTheMirrorAndARestoreWarnsOfDamagedSteps() throws IOException {
+        save(run, 110);
+        catchUp(run);
+        Disk.delete(checkpoint(run, 110));
+        append(
+                run,
+                "shard-checks.json",
+                """
+                {"version":1,"next":0,"fallback":110,"fallback_chosen_ms":0,"trusted":115,"damaged_file":"a.bin",
+                 "feeds":{},"incidents":[],"checked_after":[]}""");
+        save(run, 120);
+        save(run, 130);
+        catchUp(run);
+
+        assertThat(restore("second")).contains("115", "a.bin");
+        assertThat(checkpoint(dir.resolve("second"), 110)).exists();
+    }
+
+    @Test
     void aChapterWithdrawsLaterCheckpointsAndItsStartIsRestored() throws IOException {
         save(run, 200);
         catchUp(run);
