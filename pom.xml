@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>cluster-core/model</module>
     <module>cluster-core</module>
     <module>data-actors/text</module>
     <module>data-actors</module>
@@ -76,7 +77,9 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -34,7 +34,6 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRefusal;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
-import org.steelworks.core.testkit.LossyLink;
 import org.steelworks.core.testkit.SeedExtension;
 
 @InterruptAfter(90)

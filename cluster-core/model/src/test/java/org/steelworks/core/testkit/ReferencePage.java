@@ -67,7 +67,7 @@ public final class ReferencePage {
 
     /** Fails unless the file of that name has this content. */
     public void assertStoredAs(String name) throws IOException {
-        Path file = Path.of("../docs/reference", name);
+        Path file = Path.of(System.getProperty("steel.home"), "docs/reference", name);
         if (Boolean.getBoolean("steel.docs.write")) {
             Files.writeString(file, text);
         }

@@ -90,19 +90,7 @@ class RecipeReaderTest {
                 .isEqualTo(read(MINIMAL).spec().cluster());
     }
 
-    @Test
-    void shouldGiveAGpuRunItsThreadsUnlessTheNodeHasItsOwn() {
-        RunSetup cpu = setup(MINIMAL + "cluster: {threads_per_worker: 4}\n");
-        RunSetup cuda = setup(MINIMAL + "  device: cuda\n");
 
-        assertThat(List.of(cpu.threadsOn(1), cuda.threadsOn(1), cuda.threadsOn(3)))
-                .containsExactly(1, 8, 3);
-    }
-
-    private RunSetup setup(String recipe) {
-        return RunAssignment.of(new RunId("run"), read(recipe).spec(), "", 1, step -> false, 0, 1, 1)
-                .setup();
-    }
 
     @Test
     void shouldFillInBuiltInValuesAndResolvePathsAgainstTheRecipesFolder() {

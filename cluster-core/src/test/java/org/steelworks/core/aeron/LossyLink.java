@@ -1,10 +1,8 @@
-package org.steelworks.core.testkit;
+package org.steelworks.core.aeron;
 
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Random;
-import org.steelworks.core.aeron.LinkFaults;
-import org.steelworks.core.aeron.PeerId;
 import org.steelworks.core.frame.FrameKey;
 
 /** A link that does to each chunk what a seeded draw says. One thread, the data plane's. */

@@ -1,0 +1,38 @@
+package org.steelworks.core.run;
+
+import org.steelworks.core.id.RunId;
+import java.nio.file.Path;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.protocol.RunSetup;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.spec.RunSpec;
+import java.util.List;
+import org.steelworks.core.recipe.RecipeReader;
+import static org.assertj.core.api.Assertions.assertThat;
+class RunAssignmentTest {
+    private static final String MINIMAL =
+            """
+            kind: pretrain
+            model: {config: tiny.json}
+            data: {train: [{path: shards}], sequence_length: 64}
+            train:
+              steps: 20
+              global_batch: 8
+            """;
+
+    @Test
+    void shouldGiveAGpuRunItsThreadsUnlessTheNodeHasItsOwn() {
+        RunSetup cpu = setup(MINIMAL + "cluster: {threads_per_worker: 4}\n");
+        RunSetup cuda = setup(MINIMAL + "  device: cuda\n");
+
+        assertThat(List.of(cpu.threadsOn(1), cuda.threadsOn(1), cuda.threadsOn(3)))
+                .containsExactly(1, 8, 3);
+    }
+
+    private static RunSetup setup(String recipe) {
+        RecipeReader reader = new RecipeReader(path -> TestModels.small().build());
+        RunSpec spec = reader.read(recipe, "recipe.yaml", Path.of("/runs"), Overrides.none()).spec();
+        return RunAssignment.of(new RunId("run"), spec, "", 1, step -> false, 0, 1, 1).setup();
+    }
+}
